@@ -1,8 +1,8 @@
 //! Schedules repair (I-HEAL).
 //!
-//! Five tasks run independently: backfilling newly assigned slots, most degraded groups first; restoring
+//! Six tasks run independently: backfilling newly assigned slots, most degraded groups first; restoring
 //! shards that the index lists as displaced or missing; rebuilding shards found corrupt; comparing doubtful disks
-//! with the index (`compare`); and a background audit of every slot.
+//! with the index (`compare`); reading again what a disk could not index (`gaps`); and a background audit of every slot.
 //!
 //! All work is idempotent and can be interrupted; existing shards are left alone.
 
@@ -38,6 +38,7 @@ const LOOKUPS_IN_FLIGHT: usize = 16;
 pub fn run_repair(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
     env::task::spawn(crate::compare::run(this.clone(), server.disks.comparison_wanted.clone()));
+    env::task::spawn(crate::gaps::run(this.clone()));
     let (backfiller, restorer, rebuilder, auditor) = (this.clone(), this.clone(), this.clone(), this);
     let mut map = server.map.clone();
     env::task::spawn(async move {
@@ -249,13 +250,24 @@ impl Blockserver {
                 .map(|(key, _)| async move { self.links.look_up(key.chunk).await.map(|known| (key, known)) });
             let mut lookups = stream::iter(lookups).buffered(LOOKUPS_IN_FLIGHT);
             while let Some((key, known)) = lookups.try_next().await? {
-                let known = known.filter(|known| known.stored.generation == key.generation);
                 let slots = map.slots(map.pg(&key.chunk.id))?;
                 let belongs_here = slots.get(usize::from(key.slot)).is_some_and(|slot| slot.disk == id);
-                match known {
-                    Some(known) if belongs_here => parts.push((known, key.slot, id)),
-                    // The index does not expect it on this disk.
-                    _ => disk.delete(key).await?,
+                let is_registered =
+                    known.as_ref().is_some_and(|known| known.stored.generation == key.generation);
+                // It may read well again, so it goes only when nothing can need it.
+                let is_spare = match known {
+                    Some(known) if is_registered && belongs_here => {
+                        parts.push((known, key.slot, id));
+                        false
+                    }
+                    Some(_) if is_registered => self.is_at_home(&map, key).await,
+                    other => {
+                        other.is_none_or(|known| known.state != ChunkState::Lost)
+                            && !self.cluster_map().may_have_unregistered_chunks()
+                    }
+                };
+                if is_spare {
+                    disk.delete(key).await?;
                 }
             }
             let sum = self.ensure_shards(&map, parts).await;

@@ -18,6 +18,7 @@ mod duplicates;
 mod excerpt;
 mod exposure;
 mod fetch;
+mod gaps;
 mod gather;
 mod heal;
 mod hedge_timer;

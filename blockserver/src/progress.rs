@@ -38,6 +38,8 @@ struct Repair {
     bytes: u64,
     /// Per slot, the shards that could not be rebuilt in the last pass.
     unrepaired: BTreeMap<(PgId, u8), u64>,
+    /// The shards that the disk lists as damaged. A pass may count them too.
+    damaged: u64,
     rate: Rate,
     /// Recent time spent in each step.
     spent: [Duration; 4],
@@ -111,6 +113,13 @@ impl Progress {
                 repair.complete += u64::from(repair.slots.remove(&slot).is_some());
             }
             failed => drop(repair.unrepaired.insert(slot, failed)),
+        }
+    }
+
+    /// Sets the number of a disk's damaged shards that have not been replaced.
+    pub(crate) fn set_damaged(&self, disk: DiskId, count: u64) {
+        if count > 0 || self.all().contains_key(&disk) {
+            self.of(disk).damaged = count;
         }
     }
 
@@ -191,7 +200,7 @@ impl Repair {
         DiskHealing {
             slots: self.slots.len() as u32,
             per_mille: per_mille as u16,
-            aside: self.unrepaired.values().sum(),
+            aside: self.unrepaired.values().sum::<u64>().max(self.damaged),
             made: self.made,
             bytes: self.bytes,
             bytes_per_second: self.rate.last,

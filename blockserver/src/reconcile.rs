@@ -202,7 +202,7 @@ impl Blockserver {
     }
 
     /// Whether the disk of a shard's slot confirms that it has it.
-    async fn is_at_home(&self, map: &ClusterMap, key: ShardKey) -> bool {
+    pub(crate) async fn is_at_home(&self, map: &ClusterMap, key: ShardKey) -> bool {
         let home = map.slots(map.pg(&key.chunk.id)).ok().and_then(|slots| slots.get(usize::from(key.slot)));
         let Some(disk) = home.map(|slot| slot.disk) else { return false };
         let (chunk, slot, generation) = (key.chunk, Some(key.slot), Some(key.generation));

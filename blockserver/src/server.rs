@@ -252,7 +252,11 @@ impl Blockserver {
 
     /// Repair progress per disk.
     pub fn healing(&self) -> Healing {
-        let (open, mut disks) = (self.disks.open(), self.progress.report(env::time::now()));
+        let open = self.disks.open();
+        for (id, disk) in &open {
+            self.progress.set_damaged(*id, disk.cached_stats().lost);
+        }
+        let mut disks = self.progress.report(env::time::now());
         disks.retain(|id, _| open.contains_key(id));
         Healing { disks }
     }

@@ -252,6 +252,17 @@ impl Bench {
         }
     }
 
+    /// Inverts every bit of a node's records. A second call restores them.
+    pub fn invert(&self, node: u64) {
+        let segments = PathBuf::from(format!("/disk{node}/seg"));
+        for name in self.env.disk.read_dir(&segments).unwrap() {
+            let path = segments.join(name);
+            let inverted =
+                Vec::from_iter(self.env.disk.read(&path).unwrap()[4096..].iter().map(|byte| !byte));
+            self.env.disk.open(&path, OpenMode::ReadWrite).unwrap().write_at(&[&inverted], 4096).unwrap();
+        }
+    }
+
     /// Shards that a node knows it has lost.
     pub fn lost(&self, node: u64) -> u64 {
         self.server(node).disks.open().values().map(|disk| disk.stats().unwrap().lost).sum()

@@ -52,6 +52,47 @@ fn damaged_shards_are_rebuilt() {
     });
 }
 
+/// More disks than the code tolerates return wrong bits for a while.
+#[test]
+fn a_passing_fault_on_three_disks_loses_nothing() {
+    run_simulated(1, async {
+        let bench = Bench::new();
+        let chunks = samples();
+        for bytes in &chunks {
+            bench.put(1, bytes).await.unwrap();
+        }
+        for node in [2, 3, 4] {
+            bench.invert(node);
+            bench.read_shards(node, &chunks).await;
+        }
+        bench.until(async || bench.state_of(&chunks[3]) == ChunkState::Lost).await;
+        assert!(bench.server(4).healing().disks[&DiskId(4)].aside > 0, "the status shows what is left");
+        [2, 3, 4].into_iter().for_each(|node| bench.invert(node));
+        bench.until(async || bench.lost(2) + bench.lost(3) + bench.lost(4) == 0).await;
+        bench.until(async || bench.state_of(&chunks[3]) == ChunkState::Live).await;
+        for bytes in &chunks {
+            assert_eq!(bench.get(5, chunk::chunk_id(bytes)).await.unwrap(), *bytes, "{} bytes", bytes.len());
+        }
+    });
+}
+
+#[test]
+fn a_damaged_shard_stays_until_the_new_holder_of_its_slot_has_it() {
+    run_simulated(1, async {
+        let bench = Bench::new();
+        let chunks = [noise(31, 300_000)];
+        bench.put(1, &chunks[0]).await.unwrap();
+        bench.offline(&[1, 2, 3, 4, 5, 6, 7, 8]);
+        bench.invert(2);
+        bench.read_shards(2, &chunks).await;
+        bench.move_slot(Task { pg: PgId(0), slot: 1, disk: DiskId(7), since: Epoch(2) }, Some(2));
+        env::time::sleep(3 * crate::limits::HEAL_PERIOD).await;
+        assert_eq!(bench.lost(2), 1);
+        bench.offline(&[]);
+        bench.until(async || bench.lost(2) == 0).await;
+    });
+}
+
 /// Unread parity is wrong despite a valid checksum.
 #[test]
 fn inconsistent_shards_are_found_by_sampling() {

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use proto::block::{ShardKey, ShardMeta};
 use types::limits::KIB;
 
-use super::index::{Entry, ShardState};
-use super::record::{self, Replaced};
+use super::index::{Entry, Gap, ShardState};
+use super::record::{self, Header, Replaced};
 use super::space::Purpose;
 
 /// One operation in a batch.
@@ -25,10 +25,22 @@ pub(crate) enum Change {
     Delete {
         key: ShardKey,
     },
-    /// A reader found the record corrupt. Marks the shard lost, so that it can be written again.
+    /// A reader found the record corrupt. Marks the shard lost, so that it can be written again. The record stays.
     Quarantine {
         key: ShardKey,
         entry: Entry,
+    },
+    /// A quarantined record has been read well.
+    Recover {
+        key: ShardKey,
+        entry: Entry,
+    },
+    /// These records have been read in a gap.
+    Fill {
+        gap: Gap,
+        headers: Vec<Header>,
+        /// It holds nothing else.
+        is_whole: bool,
     },
     /// A reader elsewhere has proven that the shard is wrong, although it matches its checksums.
     Distrust {
@@ -58,16 +70,6 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    /// The shard that this change marks lost, and where it was read; `None` for other changes. Even on a
-    /// read-only disk, the loss is worth recording in the index.
-    pub(crate) fn loss(&self) -> Option<(&ShardKey, Option<&Entry>)> {
-        match self {
-            Change::Quarantine { key, entry } => Some((key, Some(entry))),
-            Change::Distrust { key } => Some((key, None)),
-            _ => None,
-        }
-    }
-
     /// Whether the change comes from a writer rather than from compaction.
     pub(crate) fn is_foreground(&self) -> bool {
         !matches!(
@@ -84,7 +86,7 @@ impl Change {
             | Change::Quarantine { .. }
             | Change::Distrust { .. }
             | Change::Outdate { .. } => record::record_size(0),
-            Change::Roll { .. } | Change::Retire { .. } => 0,
+            Change::Recover { .. } | Change::Fill { .. } | Change::Roll { .. } | Change::Retire { .. } => 0,
         }
     }
 

@@ -17,7 +17,7 @@ use types::{Error, ErrorKind, Result};
 use crate::change::Change;
 use crate::committer::Committer;
 use crate::compaction_state::CompactionJob;
-use crate::index::{Entry, ShardState, Usage};
+use crate::index::{Entry, ShardState, Tables, Usage};
 use crate::limits::{COMPACT_BATCH_COUNT, COMPACT_BATCH_SIZE, COMPACT_FREED_COUNT_MAX};
 use crate::read::read_record;
 use crate::segment::walk::Walk;
@@ -115,13 +115,15 @@ pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
             false => next_batch(shared, job, usage, budget).map(Next::Commit),
         };
     }
-    let (tables, segments) = shared.query_index(|tables| Ok((tables.clone(), tables.segments()?)))?;
+    let (tables, mut segments) = shared.query_index(|tables| Ok((tables.clone(), tables.segments()?)))?;
     if let Some((number, _)) = segments.iter().find(|(_, usage)| **usage == Usage::RETIRED) {
         return removal::remove(shared, *number, SEGMENT_HEADER_SIZE).map(Next::Freed);
     }
     let mut files = segment::list(&*shared.disk, &shared.root)?;
     // A segment truncated to its header needs no tombstones.
     files.retain(|number| segments.get(number).is_none_or(|usage| usage.size() > 0));
+    let pinned = shared.query_index(Tables::pinned)?;
+    segments.retain(|number, _| !pinned.contains(number));
     let chosen = choice::choose(shared, &segments, &files, percent)?;
     let Some(Chosen { segment, start }) = chosen else { return Ok(Next::Done) };
     if segment == shared.frontier().0 {
@@ -145,13 +147,18 @@ pub(crate) fn next_batch(
     for step in Walk::over_headers(&*file, shared.segment_id(number), job.offset, usage.end.into()) {
         let step = step?;
         job.offset = step.end();
-        // Index entries that point into unreadable regions are handled at the end.
-        let Some(header) = step.header() else { continue };
+        let Some(header) = step.header() else {
+            if job.start > SEGMENT_HEADER_SIZE {
+                return Err(Error::unavailable(format!("the end of segment {number} cannot be read now")));
+            }
+            // Index entries that point into unreadable regions are handled at the end.
+            continue;
+        };
         if header.replaces.is_in(&job.others) && !Mutant::DroppedNote.is_planted() {
             batch.push(Change::Outdate { key: header.key, replaced: header.replaces });
         }
         if let Some(entry) = Entry::of(header, number)
-            && shared.query_index(|tables| tables.entry(&header.key))? == Some(entry)
+            && shared.query_index(|tables| tables.known(&header.key))?.record() == Some(entry)
             && let Some(change) = read_for_move(shared, header.key, entry)?
         {
             batch.push(change);
@@ -163,17 +170,26 @@ pub(crate) fn next_batch(
     if batch.changes.is_empty() {
         batch = remaining_entries(shared, &job, usage)?;
     }
-    Ok(CompactionBatch { progress_after: Some(job), ..batch })
+    // A record that cannot be read stays where it is, and so does its segment.
+    let is_pinned = batch.changes.iter().any(|change| matches!(change, Change::Quarantine { .. }));
+    Ok(CompactionBatch { progress_after: (!is_pinned).then_some(job), ..batch })
 }
 
-/// Handles index entries that the record scan missed: shards that are lost or about to be. The segment can
-/// then be deleted.
+/// Handles index entries that the record scan missed: shards that are lost or about to be. Without any, the
+/// segment can be deleted.
 fn remaining_entries(shared: &Shared, job: &CompactionJob, usage: Usage) -> Result<CompactionBatch> {
     let CompactionJob { segment, start, .. } = *job;
     let mut batch = CompactionBatch::default();
     if usage.records > 0 {
         for (key, loss) in shared.query_index(|tables| tables.lost_in(segment, COMPACT_BATCH_COUNT))? {
-            batch.push(Change::Move { key, known: ShardState::Lost(loss), payload: Bytes::new() });
+            let change = match loss.kept {
+                _ if batch.is_full(COMPACT_BATCH_SIZE) => break,
+                Some(entry) => read_for_move(shared, key, entry)?,
+                None => Some(Change::Move { key, known: ShardState::Lost(loss), payload: Bytes::new() }),
+            };
+            if let Some(change) = change {
+                batch.push(change);
+            }
         }
     }
     if batch.changes.is_empty() && (usage.records == 0 || start > SEGMENT_HEADER_SIZE) {
@@ -183,9 +199,10 @@ fn remaining_entries(shared: &Shared, job: &CompactionJob, usage: Usage) -> Resu
         let is_there = |entry: &Entry| entry.segment == segment;
         let found = shared.query_index(|tables| {
             let found = tables.find(&is_there, None, COMPACT_BATCH_COUNT)?;
-            // The last records may have been deleted since they were counted, so count them again.
+            // The last records may have been deleted or quarantined since they were counted.
+            let has_lost = !tables.lost_in(segment, 1)?.is_empty();
             let records = tables.usage(segment)?.map_or(0, |usage| usage.records);
-            match found.is_empty() && records > 0 {
+            match found.is_empty() && !has_lost && records > 0 {
                 true => Err(Error::corrupt(format!(
                     "{records} records of segment {segment} are needed, but none is found"
                 ))),

@@ -17,6 +17,7 @@ use types::{Error, ErrorKind, Result};
 use crate::active::Active;
 use crate::change::Change;
 use crate::fault::{Consequence, Fault};
+use crate::gaps;
 use crate::index::{Entry, IndexChange, Loss, Mode, ShardState, index_unavailable};
 use crate::record::{self, ALIGNMENT, Content, Header, Replaced, Tail};
 use crate::segment::SEGMENT_HEADER_SIZE;
@@ -53,7 +54,7 @@ impl Engine {
     pub(crate) fn commit(&mut self, changes: &[Change]) -> Vec<Result<()>> {
         let reason = self.shared.status().read_only.clone();
         if let Some(reason) = reason {
-            return changes.iter().map(|change| self.record_loss(change, &reason)).collect();
+            return changes.iter().map(|change| self.commit_to_index(change, &reason)).collect();
         }
         self.try_commit(changes).unwrap_or_else(|fault| vec![Err(self.handle_fault(fault)); changes.len()])
     }
@@ -78,15 +79,22 @@ impl Engine {
         Ok(results)
     }
 
-    /// Records a loss in the index even though the disk accepts no writes.
-    fn record_loss(&self, change: &Change, reason: &str) -> Result<()> {
-        let Some((key, read)) = change.loss() else { return Err(Error::unavailable(reason)) };
+    /// Records what reads have found, even though the disk accepts no writes.
+    fn commit_to_index(&self, change: &Change, reason: &str) -> Result<()> {
         if self.shared.index.mode() == Mode::Lost {
-            return Err(index_unavailable());
+            return Err(Error::unavailable(reason));
         }
         let mut index = self.shared.change();
-        if let Some(Entry { meta, segment, .. }) = self.entry_to_lose(&mut index, key, read)? {
-            index.lose(*key, Loss { meta, segment })?;
+        match change {
+            Change::Quarantine { key, entry } => quarantine(&mut index, *key, *entry)?,
+            Change::Recover { key, entry } => recover(&mut index, *key, *entry)?,
+            Change::Fill { gap, headers, is_whole } => gaps::fill(&mut index, *gap, headers, *is_whole)?,
+            Change::Distrust { key } => {
+                if let Some(loss) = distrusted(&mut index, key)? {
+                    index.lose(*key, loss)?;
+                }
+            }
+            _ => return Err(Error::unavailable(reason)),
         }
         self.shared.commit(index, None)
     }
@@ -128,14 +136,16 @@ impl Engine {
             Change::Quarantine { .. } | Change::Distrust { .. } if Mutant::LossUnnoticed.is_planted() => {
                 Ok(())
             }
-            Change::Quarantine { key, .. } | Change::Distrust { key } => {
-                let read = change.loss().and_then(|(_, read)| read);
-                if let Some(Entry { meta, segment, .. }) = self.entry_to_lose(&mut group.change, key, read)? {
-                    // Also append a record, so that a rebuilt index does not consider the shard good.
-                    self.lose(group, *key, Loss { meta, segment })?;
-                }
-                Ok(())
+            Change::Quarantine { key, entry } => quarantine(&mut group.change, *key, *entry),
+            Change::Recover { key, entry } => recover(&mut group.change, *key, *entry),
+            Change::Fill { gap, headers, is_whole } => {
+                gaps::fill(&mut group.change, *gap, headers, *is_whole)
             }
+            // Also append a record, so that a rebuilt index does not consider the shard good.
+            Change::Distrust { key } => match distrusted(&mut group.change, key)? {
+                Some(loss) => self.lose(group, *key, loss),
+                None => Ok(()),
+            },
             Change::Move { key, known, payload } => self.plan_move(group, *key, known, payload),
             Change::Outdate { key, replaced } => {
                 // Never write a tombstone against a live record.
@@ -146,25 +156,6 @@ impl Engine {
             }
             Change::Roll { .. } => Ok(()), // Handled before planning.
             Change::Retire { segment, start } => group.change.retire(*segment, *start),
-        }
-    }
-
-    /// The entry that this change marks lost; `None` if it has been replaced. Takes corrupt bytes out of use.
-    fn entry_to_lose(
-        &self,
-        index: &mut IndexChange,
-        key: &ShardKey,
-        read: Option<&Entry>,
-    ) -> Result<Option<Entry>> {
-        match (index.known(key)?, read) {
-            (ShardState::Stored(found), Some(entry)) if found == *entry => {
-                let size = record::record_size(entry.payload_size as usize);
-                index.quarantine(entry.segment, entry.offset.into(), size);
-                Ok(Some(found))
-            }
-            (ShardState::Stored(found), None) => Ok(Some(found)),
-            (ShardState::Unknown, None) => Err(index_unavailable()),
-            _ => Ok(None),
         }
     }
 
@@ -186,7 +177,9 @@ impl Engine {
     }
 
     fn plan_move(&self, group: &mut Group, key: ShardKey, known: &ShardState, payload: &Bytes) -> Result<()> {
-        if self.definite_state(group, &key)? != *known {
+        let now = self.definite_state(group, &key)?;
+        // The payload is good, even if another read of it has failed meanwhile.
+        if now.record().map_or(now, ShardState::Stored) != *known {
             return Ok(()); // The later change has written its own record.
         }
         match known {
@@ -273,9 +266,9 @@ impl Engine {
     }
 
     /// Records a lost shard. The loss names the segment with its record or previous tombstone.
-    fn lose(&self, group: &mut Group, key: ShardKey, Loss { meta, segment }: Loss) -> Result<()> {
+    fn lose(&self, group: &mut Group, key: ShardKey, Loss { meta, segment, .. }: Loss) -> Result<()> {
         self.append_marker(group, key, Content::Lost(meta), Replaced::In(segment));
-        group.change.lose(key, Loss { meta, segment: self.active.number })
+        group.change.lose(key, Loss::certain(meta, self.active.number))
     }
 
     /// Appends a record without a payload.
@@ -362,6 +355,31 @@ impl Engine {
                 }
             }
         }
+    }
+}
+
+/// Marks a shard lost but keeps its record, unless that has been replaced.
+fn quarantine(index: &mut IndexChange, key: ShardKey, entry: Entry) -> Result<()> {
+    if index.known(&key)? != ShardState::Stored(entry) {
+        return Ok(());
+    }
+    index.quarantine(entry.segment, entry.offset.into(), record::record_size(entry.payload_size as usize));
+    index.lose(key, Loss::keeping(entry))
+}
+
+/// Takes a quarantine back, unless the record has been replaced.
+fn recover(index: &mut IndexChange, key: ShardKey, entry: Entry) -> Result<()> {
+    match index.known(&key)? == ShardState::Lost(Loss::keeping(entry)) {
+        true => index.put(key, entry),
+        false => Ok(()),
+    }
+}
+
+/// The loss of a shard whose bytes are proven wrong; `None` if there are none.
+fn distrusted(index: &mut IndexChange, key: &ShardKey) -> Result<Option<Loss>> {
+    match index.known(key)? {
+        ShardState::Unknown => Err(index_unavailable()),
+        known => Ok(known.record().map(|entry| Loss::certain(entry.meta, entry.segment))),
     }
 }
 

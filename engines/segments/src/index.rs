@@ -20,7 +20,7 @@ use kv::Kv;
 use types::{Error, ErrorKind, Result};
 
 pub(crate) use change::IndexChange;
-pub(crate) use row::{Entry, Loss, ShardState, Totals, Usage};
+pub(crate) use row::{Entry, Gap, Loss, ShardState, Totals, Usage};
 pub(crate) use tables::{Damage, Tables};
 
 /// Opens the store of an index in a directory.

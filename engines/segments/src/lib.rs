@@ -18,6 +18,7 @@ mod doorkeeper;
 mod engine;
 mod fault;
 mod files;
+mod gaps;
 mod health;
 mod holes;
 mod identity;

@@ -13,9 +13,11 @@ use env::disk::Cause;
 use proto::block::ShardKey;
 use types::{Error, Result};
 
+use crate::health::DiskFailures;
 use crate::index::{Entry, ShardState, index_unavailable};
 use crate::limits::RECORD_BLOCK_SIZE;
 use crate::record::{self, Blocks, Flaw, HEADER_SIZE, Header};
+use crate::segment;
 use crate::shared::Shared;
 use crate::superblock;
 
@@ -92,7 +94,7 @@ fn open(shared: &Shared, key: &ShardKey, entry: &Entry) -> Result<Arc<dyn File>>
     }
     opened.map_err(|error| match Cause::of(&error) {
         Cause::Medium => {
-            shared.health.count(|count| count.unreadable += 1);
+            count_once(shared, key, |count| count.unreadable += 1);
             corrupt(key, entry, "the segment cannot be opened")
         }
         _ if error.kind() == io::ErrorKind::NotFound
@@ -107,13 +109,20 @@ fn open(shared: &Shared, key: &ShardKey, entry: &Entry) -> Result<Arc<dyn File>>
 /// The error for a missing record: lost, unless the index has changed meanwhile.
 fn missing(shared: &Shared, key: &ShardKey, entry: &Entry, flaw: &str) -> Error {
     match shared.known(key) {
-        Ok(ShardState::Stored(now)) if now == *entry => {
-            shared.health.count(|count| count.damaged += 1);
+        Ok(now) if now.record() == Some(*entry) => {
+            count_once(shared, key, |count| count.damaged += 1);
             corrupt(key, entry, flaw)
         }
         Ok(ShardState::Unknown) => index_unavailable(),
         Ok(_) => Error::conflict("the shard has moved: look it up again"),
         Err(error) => error,
+    }
+}
+
+/// Counts a failed shard, unless it is known to be lost and has only been tried again.
+fn count_once(shared: &Shared, key: &ShardKey, count: impl FnOnce(&mut DiskFailures)) {
+    if !matches!(shared.known(key), Ok(ShardState::Lost(_))) {
+        shared.health.count(count);
     }
 }
 
@@ -147,7 +156,7 @@ impl Reading<'_> {
             }
             Err(error) if Cause::of(&error) == Cause::Medium => {
                 self.shared.health.count(|count| count.media_read_errors += 1);
-                self.shared.health.count(|count| count.unreadable += 1);
+                count_once(self.shared, self.key, |count| count.unreadable += 1);
                 Err(corrupt(self.key, self.entry, "cannot be read"))
             }
             Err(error) => Err(unavailable(self.shared, &error)),
@@ -155,7 +164,10 @@ impl Reading<'_> {
     }
 
     fn damaged(&self, flaw: &str) -> Error {
-        self.shared.health.count(|count| count.damaged += 1);
+        count_once(self.shared, self.key, |count| count.damaged += 1);
+        // The wrong bits may be only in the page cache, where the next read would find them again.
+        let start = u64::from(self.entry.offset);
+        segment::evict(&*self.file, start, start + record::record_size(self.entry.payload_size as usize));
         corrupt(self.key, self.entry, flaw)
     }
 

@@ -14,9 +14,9 @@ use proto::block::ShardKey;
 use types::{Error, Result};
 
 use crate::engine::Engine;
-use crate::index::{IndexChange, Mode, ShardState, Tables, Totals, Usage, tables};
+use crate::index::{Entry, Gap, IndexChange, Loss, Mode, ShardState, Tables, Totals, Usage, tables};
 use crate::limits::REBUILD_RUN_COUNT;
-use crate::record::{Content, Header, Replaced};
+use crate::record::{Header, Replaced};
 use crate::records;
 use crate::segment::walk::{Bad, Step};
 use crate::segment::{self, SEGMENT_HEADER_SIZE};
@@ -69,6 +69,7 @@ impl Rebuild<'_> {
         let file = match self.shared.files.get(number) {
             Err(error) if Cause::of(&error) == Cause::Medium => {
                 self.report_bad(number, 0, u64::MAX, "it cannot be opened")?;
+                self.tables.record_gap(Gap { segment: number, start: SEGMENT_HEADER_SIZE, end: u64::MAX })?;
                 return Ok(SEGMENT_HEADER_SIZE + 1); // Assume that it is not empty.
             }
             opened => opened?,
@@ -91,7 +92,12 @@ impl Rebuild<'_> {
     }
 
     fn record(&mut self, number: u32, header: &Header) -> Result<()> {
-        match ShardState::of(header, number) {
+        self.note(header, ShardState::of(header, number))
+    }
+
+    /// Notes the state that a record implies, if it does so alone.
+    fn note(&mut self, header: &Header, state: Option<ShardState>) -> Result<()> {
+        match state {
             Some(known) => {
                 self.has_lost |= matches!(known, ShardState::Lost(_));
                 self.run.push((header.key, known));
@@ -107,15 +113,14 @@ impl Rebuild<'_> {
         self.report_bad(number, bad.offset, bad.size, bad.flaw)?;
         match bad.header {
             Some(header) if self.has_copy(&header)? => Ok(()),
-            Some(header) => {
+            Some(header) => match Entry::of(&header, number) {
+                Some(entry) => self.note(&header, Some(ShardState::Lost(Loss::keeping(entry)))),
                 // A tombstone needs only its header.
-                let content = match header.content {
-                    Content::Shard(meta) => Content::Lost(meta),
-                    tombstone => tombstone,
-                };
-                self.record(number, &Header { content, ..header })
+                None => self.record(number, &header),
+            },
+            None => {
+                self.tables.record_gap(Gap { segment: number, start: bad.offset, end: bad.offset + bad.size })
             }
-            None => Ok(()),
         }
     }
 

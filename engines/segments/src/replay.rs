@@ -1,7 +1,7 @@
 //! Replays records after the checkpoint into the index when a disk opens.
 //!
-//! Owns: distinguishing a torn tail, which is truncated, from corruption, which is kept and reported; losses
-//! from missing files.
+//! Owns: truncating only a record that the file cuts short, since anything else may be a bad read of acknowledged
+//! data; losses from missing files.
 //! Knows nothing of: the write position.
 
 use std::collections::BTreeMap;
@@ -9,12 +9,13 @@ use std::ops::ControlFlow;
 
 use env::OpenMode;
 use env::disk::Cause;
+use env::mutant::Mutant;
 use types::{Error, Result};
 
 use crate::holes::Holes;
-use crate::index::{IndexChange, Loss, ShardState, Usage};
+use crate::index::{Entry, Gap, IndexChange, Loss, ShardState, Usage};
 use crate::limits::SEGMENT_MISSING_COUNT_MAX;
-use crate::record::{Content, Header};
+use crate::record::{ALIGNMENT, Header};
 use crate::records;
 use crate::segment;
 use crate::segment::walk::{Bad, Step};
@@ -79,6 +80,11 @@ impl Replay<'_> {
             Err(error) if Cause::of(&error) == Cause::Medium => {
                 self.shared.report_damage(number, 0, u64::MAX, "it cannot be opened");
                 self.holes.add(number, 0..u64::MAX);
+                self.shared.index.tables().record_gap(Gap {
+                    segment: number,
+                    start: offset,
+                    end: u64::MAX,
+                })?;
                 return Ok(None);
             }
             opened => opened?,
@@ -86,7 +92,8 @@ impl Replay<'_> {
         // If the sync failed, the last batch may have been acknowledged, so keep and report it.
         let may_truncate = number == self.last && self.is_durable;
         let mut outcome = ReplayOutcome { end: offset, is_intact: true, torn_at: None };
-        let shared = self.shared;
+        let (shared, len) = (self.shared, file.len()?);
+        let is_torn = |bad: &Bad| bad.is_cut_short(len) || Mutant::ErrorAsTail.is_planted();
         let mut change = shared.change();
         let visited = records::visit(shared, number, &*file, offset, &mut |step| {
             match step {
@@ -94,7 +101,7 @@ impl Replay<'_> {
                     apply_record(&mut change, &header, number)?;
                     outcome.end = header.end();
                 }
-                Step::Bad(bad) if bad.may_be_torn && may_truncate => {
+                Step::Bad(bad) if may_truncate && outcome.is_intact && is_torn(&bad) => {
                     outcome.torn_at = Some(bad.offset);
                     return Ok(ControlFlow::Break(()));
                 }
@@ -131,23 +138,28 @@ impl Replay<'_> {
 
     /// Marks the shard in a damaged region as lost rather than absent.
     fn lose(&mut self, change: &mut IndexChange, number: u32, bad: &Bad) -> Result<()> {
-        self.shared.report_damage(number, bad.offset, bad.size, bad.flaw);
+        if bad.may_be_torn {
+            tracing::info!("segment {number}: a crash may have torn the batch at {}; keeping it", bad.offset);
+        } else {
+            self.shared.report_damage(number, bad.offset, bad.size, bad.flaw);
+            change.quarantine(number, bad.offset, bad.size);
+        }
         if bad.is_unreadable {
             self.shared.health.count(|count| count.unreadable += 1);
         }
-        change.quarantine(number, bad.offset, bad.size);
         let known = bad.header.map(|header| change.known(&header.key)).transpose()?;
         match bad.header {
             // The damaged record was a copy, and the original still exists.
             Some(header) if matches!(known, Some(ShardState::Stored(entry)) if entry.is_copy(&header)) => {
                 Ok(())
             }
-            Some(Header { key, content: Content::Shard(meta), .. }) => {
-                change.lose(key, Loss { meta, segment: number })
-            }
-            // A tombstone needs only its header.
-            Some(header) => apply_record(change, &header, number),
+            Some(header) => match Entry::of(&header, number) {
+                Some(entry) => change.lose(header.key, Loss::keeping(entry)),
+                // A tombstone needs only its header.
+                None => apply_record(change, &header, number),
+            },
             None => {
+                change.open_gap(Gap { segment: number, start: bad.offset, end: bad.offset + bad.size });
                 self.holes.add(number, bad.offset..bad.offset + bad.size);
                 Ok(())
             }
@@ -168,7 +180,11 @@ impl Replay<'_> {
             after = Some(*last);
             let mut change = self.shared.change();
             for (key, entry) in &page {
-                change.lose(*key, Loss { meta: entry.meta, segment: entry.segment })?;
+                let loss = match self.missing.contains(&entry.segment) {
+                    true => Loss::certain(entry.meta, entry.segment),
+                    false => Loss::keeping(*entry),
+                };
+                change.lose(*key, loss)?;
             }
             self.shared.commit(change, None)?;
         }
@@ -183,7 +199,7 @@ impl Replay<'_> {
     fn commit(&self, mut change: IndexChange, number: u32, end: u64) -> Result<()> {
         change.extend(number, end)?;
         // Do not advance the checkpoint until the entries in unreadable regions have been handled.
-        let is_complete = self.is_durable && self.holes.is_empty();
+        let is_complete = self.is_durable && self.holes.is_empty() && end.is_multiple_of(ALIGNMENT as u64);
         self.shared.commit(change, is_complete.then_some((number, end)))
     }
 }

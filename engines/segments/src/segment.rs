@@ -119,6 +119,12 @@ pub(crate) fn read_header(file: &dyn File, uuid: DiskUuid, number: u32) -> io::R
     }
 }
 
+/// Drops every page with one of these bytes from the page cache, so that the next read reaches the medium.
+pub(crate) fn evict(file: &dyn File, start: u64, end: u64) {
+    let page = SEGMENT_HEADER_SIZE;
+    file.uncache(start / page * page..end.next_multiple_of(page));
+}
+
 /// The outcome of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ReadOutcome {

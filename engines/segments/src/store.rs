@@ -19,6 +19,7 @@ use crate::cached::CachedShard;
 use crate::change::Change;
 use crate::committer::Committer;
 use crate::compact::{self, Compacted};
+use crate::gaps;
 use crate::health::{DiskFailures, Kind};
 use crate::index::{Damage, Entry, Mode, ShardState, Tables, Totals, index_unavailable};
 use crate::limits::{DISK_QUEUE_RETRY_MS, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT};
@@ -151,7 +152,8 @@ impl DiskStore {
     }
 
     /// Reads a shard, or a byte range of it. Defaults to the newest generation and any slot. A damaged shard
-    /// is `Corrupt`, not `NotFound`, until it is rewritten or deleted. An empty range queries only the index.
+    /// is `Corrupt`, not `NotFound`, until it reads well again or is rewritten or deleted. An empty range queries only
+    /// the index.
     pub async fn get_shard(
         &self,
         chunk: ChunkKey,
@@ -168,46 +170,48 @@ impl DiskStore {
         let committer = self.committer.clone();
         let read = self.blocking(move |shared| {
             loop {
-                let (key, entry) = find(shared, chunk, slot, generation)?;
+                let (key, entry, is_lost) = find(shared, chunk, slot, generation)?;
                 assert!(
                     key.chunk == chunk
                         && slot.is_none_or(|slot| key.slot == slot)
                         && generation.is_none_or(|generation| key.generation == generation),
                     "the index returns the requested key: {key:?}"
                 );
-                let is_index_only = range.as_ref().is_some_and(Range::is_empty);
-                let read = if is_index_only {
-                    Ok(Bytes::new())
-                } else {
-                    read_record(shared, &key, &entry, range.clone())
+                let read = match range.as_ref().is_some_and(Range::is_empty) {
+                    true if is_lost => Err(damaged(chunk)),
+                    true => Ok(Bytes::new()),
+                    false => read_record(shared, &key, &entry, range.clone()),
                 };
-                return match read {
-                    Ok(bytes) => {
-                        Ok(Ok(ShardFound { key, meta: entry.meta, size: entry.payload_size, bytes }))
-                    }
+                let finding = match &read {
                     Err(error) if error.kind() == ErrorKind::Conflict => continue,
-                    Err(error) if error.kind() == ErrorKind::Corrupt => {
-                        // Quarantine here rather than in the caller, since a bad sector outlasts most
-                        // timeouts.
+                    Err(error) if error.kind() == ErrorKind::Corrupt && !is_lost => {
                         tracing::error!("disk {}: {error}; quarantined", shared.root.display());
-                        Ok(Err((error, committer.enqueue(Change::Quarantine { key, entry }))))
+                        Some(Change::Quarantine { key, entry })
                     }
-                    Err(error) => Err(error),
+                    Ok(bytes) if is_lost && bytes.len() == entry.payload_size as usize => {
+                        Some(Change::Recover { key, entry })
+                    }
+                    _ => None,
                 };
+                let found =
+                    read.map(|bytes| ShardFound { key, meta: entry.meta, size: entry.payload_size, bytes });
+                // Record it here rather than in the caller, since a bad sector outlasts most timeouts.
+                return Ok((found, finding.map(|change| committer.enqueue(change))));
             }
         });
-        let (error, recorded) = match read.await? {
-            Ok(found) => return Ok(found),
-            Err(failed) => failed,
-        };
+        let (found, recorded) = read.await?;
         let recorded = match recorded {
-            Ok(answer) => answer.await.unwrap_or_else(|_| Err(Error::internal("the committer stopped"))),
-            Err(busy) => Err(busy),
+            None => Ok(()),
+            Some(Ok(answer)) => {
+                answer.await.unwrap_or_else(|_| Err(Error::internal("the committer stopped")))
+            }
+            Some(Err(busy)) => Err(busy),
         };
         if let Err(failed) = recorded {
-            tracing::error!("disk {}: could not record a loss: {failed}", self.shared.root.display());
+            let root = self.shared.root.display();
+            tracing::error!("disk {root}: could not record the state of a shard: {failed}");
         }
-        Err(error)
+        found
     }
 
     /// Like [`DiskStore::get_shard`], but only looks the shard up, and only in memory. It does not block.
@@ -302,6 +306,25 @@ impl DiskStore {
         self.blocking(move |_| doubt.0.trust()).await
     }
 
+    /// Tries again to read what could not be read when it was indexed, and indexes the shards in it. Returns a doubt if
+    /// there was any such gap. `Unavailable` during an index rebuild.
+    pub async fn reread_gaps(&self) -> Result<Option<Doubt>> {
+        let query = |tables: &Tables| Ok((Doubt(tables.clone()), tables.gaps()?));
+        let (doubt, found) = self.blocking(move |shared| shared.query_index(query)).await?;
+        for gap in found.iter().copied() {
+            let shared = self.shared.clone();
+            if let Some(change) = self.committer.run(move || gaps::reread(&shared, gap)).await? {
+                self.submit(change).await?;
+            }
+        }
+        Ok((!found.is_empty()).then_some(doubt))
+    }
+
+    /// Lets compaction have those gaps, because no shard has been missing since that doubt arose.
+    pub async fn give_up_gaps(&self, doubt: Doubt) -> Result<()> {
+        self.blocking(move |_| doubt.0.forget_gaps()).await
+    }
+
     /// Sets the slow flag, which the caller determines by comparing disks.
     pub fn set_slow(&self, is_slow: bool) {
         self.shared.status().is_slow = is_slow;
@@ -371,32 +394,39 @@ impl DiskStore {
     }
 }
 
-/// The requested shard; the newest if several match.
+fn damaged(chunk: ChunkKey) -> Error {
+    Error::corrupt(format!("chunk {chunk} was on this disk and is damaged"))
+}
+
+/// The requested shard, the newest if several match, and whether it counts as lost.
 fn find(
     shared: &Shared,
     chunk: ChunkKey,
     slot: Option<u8>,
     generation: Option<Generation>,
-) -> Result<(ShardKey, Entry)> {
-    let lost = || Error::corrupt(format!("chunk {chunk} was on this disk and is damaged"));
-    let absent = || Error::not_found(format!("chunk {chunk} is not on this disk"));
-    if let (Some(slot), Some(generation)) = (slot, generation) {
-        let key = ShardKey { chunk, generation, slot };
-        return match shared.known(&key)? {
-            ShardState::Stored(entry) => Ok((key, entry)),
-            ShardState::Lost(_) => Err(lost()),
-            ShardState::Absent => Err(absent()),
-            ShardState::Unknown => Err(index_unavailable()),
-        };
-    }
-    let found = shared.query_index(|tables| {
-        let stored = tables.newest(chunk, slot, generation)?;
-        let is_lost = stored.is_none() && tables.newest_lost(chunk, slot, generation)?.is_some();
-        Ok((stored, is_lost))
-    });
-    match found? {
-        (Some(found), _) => Ok(found),
-        (None, true) => Err(lost()),
-        (None, false) => Err(absent()),
+) -> Result<(ShardKey, Entry, bool)> {
+    let found = match (slot, generation) {
+        (Some(slot), Some(generation)) => {
+            let key = ShardKey { chunk, generation, slot };
+            Some((key, shared.known(&key)?))
+        }
+        _ => shared.query_index(|tables| {
+            Ok(match tables.newest(chunk, slot, generation)? {
+                Some((key, entry)) => Some((key, ShardState::Stored(entry))),
+                None => tables
+                    .newest_lost(chunk, slot, generation)?
+                    .map(|(key, loss)| (key, ShardState::Lost(loss))),
+            })
+        })?,
+    };
+    match found {
+        Some((key, ShardState::Stored(entry))) => Ok((key, entry, false)),
+        Some((key, ShardState::Lost(loss))) => {
+            loss.kept.map(|entry| (key, entry, true)).ok_or_else(|| damaged(chunk))
+        }
+        Some((_, ShardState::Unknown)) => Err(index_unavailable()),
+        Some((_, ShardState::Absent)) | None => {
+            Err(Error::not_found(format!("chunk {chunk} is not on this disk")))
+        }
     }
 }

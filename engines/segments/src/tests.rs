@@ -11,6 +11,7 @@ mod faulty;
 mod formats;
 mod hanging;
 mod identity;
+mod passing;
 mod rebuilding;
 mod scrubbing;
 mod sealing;

@@ -10,9 +10,9 @@ use types::{DiskUuid, Result};
 
 use super::index_unavailable;
 use super::row::{
-    Checkpoint, Entry, Loss, ShardState, Totals, Usage, damaged, fresh_bytes, key_bytes, loss_bytes,
+    Checkpoint, Entry, Gap, Loss, ShardState, Totals, Usage, damaged, fresh_bytes, key_bytes, loss_bytes,
 };
-use super::tables::{CHECKPOINT, Damage, FRESH, LOST, SHARDS, Tables, extent_key, segment_key};
+use super::tables::{CHECKPOINT, Damage, FRESH, LOST, SHARDS, Tables, extent_key, gap_key, segment_key};
 use crate::segment::SEGMENT_HEADER_SIZE;
 
 /// A batch that reads its own writes.
@@ -179,6 +179,18 @@ impl IndexChange {
     pub(crate) fn quarantine(&mut self, segment: u32, offset: u64, size: u64) {
         self.batch.put(&extent_key(segment, offset), &size.to_le_bytes());
         self.damage.quarantined += 1;
+    }
+
+    pub(crate) fn open_gap(&mut self, gap: Gap) {
+        self.batch.put(&gap_key(gap), &gap.end.to_le_bytes());
+    }
+
+    pub(crate) fn has_gap(&self, gap: Gap) -> Result<bool> {
+        Ok(self.tables.kv.get(&gap_key(gap))?.is_some())
+    }
+
+    pub(crate) fn close_gap(&mut self, gap: Gap) {
+        self.batch.delete(&gap_key(gap));
     }
 
     /// Clears the rebuild's side table after it has been merged.

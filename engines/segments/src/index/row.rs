@@ -37,6 +37,20 @@ pub(crate) struct Loss {
     pub(crate) meta: ShardMeta,
     /// The segment with its tombstone or its damaged record.
     pub(crate) segment: u32,
+    /// The damaged record, which stays until it is replaced, since it may read well again.
+    pub(crate) kept: Option<Entry>,
+}
+
+impl Loss {
+    /// A record that could not be read.
+    pub(crate) fn keeping(entry: Entry) -> Loss {
+        Loss { meta: entry.meta, segment: entry.segment, kept: Some(entry) }
+    }
+
+    /// A shard whose bytes are known to be wrong or gone.
+    pub(crate) fn certain(meta: ShardMeta, segment: u32) -> Loss {
+        Loss { meta, segment, kept: None }
+    }
 }
 
 /// A shard's state in the index.
@@ -56,16 +70,27 @@ impl ShardState {
     pub(crate) fn of(header: &Header, segment: u32) -> Option<ShardState> {
         Some(match header.content {
             Content::Shard(_) => ShardState::Stored(Entry::of(header, segment)?),
-            Content::Lost(meta) => ShardState::Lost(Loss { meta, segment }),
+            Content::Lost(meta) => ShardState::Lost(Loss::certain(meta, segment)),
             Content::Deleted => ShardState::Absent,
             Content::Outdated => return None,
         })
     }
 
+    /// The record with its bytes, readable or not.
+    pub(crate) fn record(&self) -> Option<Entry> {
+        match self {
+            ShardState::Stored(entry) => Some(*entry),
+            ShardState::Lost(loss) => loss.kept,
+            ShardState::Absent | ShardState::Unknown => None,
+        }
+    }
+
     /// Segment and size of the record behind this state.
     pub(crate) fn location(&self) -> Option<(u32, u64)> {
         match self {
-            ShardState::Stored(entry) => Some((entry.segment, record_size(entry.payload_size as usize))),
+            ShardState::Stored(entry) | ShardState::Lost(Loss { kept: Some(entry), .. }) => {
+                Some((entry.segment, record_size(entry.payload_size as usize)))
+            }
             ShardState::Lost(loss) => Some((loss.segment, record_size(0))),
             ShardState::Absent | ShardState::Unknown => None,
         }
@@ -74,6 +99,25 @@ impl ShardState {
     /// Whether the record behind this state has been superseded.
     pub(crate) fn is_replaced(&self, replaced: Replaced) -> bool {
         self.location().is_some_and(|(segment, _)| replaced.covers(segment))
+    }
+}
+
+/// A stretch of a segment that could not be read when it was indexed, so that its records are unknown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Gap {
+    pub(crate) segment: u32,
+    pub(crate) start: u64,
+    pub(crate) end: u64,
+}
+
+impl Gap {
+    pub(crate) fn parse(key: &[u8], value: &[u8]) -> Result<Gap> {
+        let (segment, start) = key[1..].split_first_chunk().ok_or_else(damaged)?;
+        Ok(Gap {
+            segment: u32::from_be_bytes(*segment),
+            start: u64::from_be_bytes(start.try_into().map_err(|_| damaged())?),
+            end: u64::from_le_bytes(value.try_into().map_err(|_| damaged())?),
+        })
     }
 }
 
@@ -87,7 +131,7 @@ pub(crate) struct Totals {
     pub(crate) garbage: u64,
 }
 
-/// Usage of an expected segment. Live records are shards and loss markers.
+/// Usage of an expected segment. Live records are shards, also damaged ones, and loss markers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Usage {
     /// End offset of its records; 0 if it is dead and being deleted.
@@ -171,16 +215,18 @@ pub(crate) fn damaged() -> Error {
 }
 
 /// Encodes the row of a lost shard.
-pub(crate) fn loss_bytes(loss: &Loss) -> [u8; LOSS_SIZE] {
-    let mut bytes = [0; LOSS_SIZE];
-    bytes[..META_SIZE].copy_from_slice(&meta_bytes(&loss.meta));
-    bytes[META_SIZE..].copy_from_slice(&loss.segment.to_le_bytes());
-    bytes
+pub(crate) fn loss_bytes(loss: &Loss) -> Vec<u8> {
+    match loss.kept {
+        Some(entry) => entry.to_bytes().to_vec(),
+        None => [&meta_bytes(&loss.meta)[..], &loss.segment.to_le_bytes()].concat(),
+    }
 }
 
 pub(crate) fn parse_loss(bytes: &[u8]) -> Result<Loss> {
-    let bytes: &[u8; LOSS_SIZE] = bytes.try_into().map_err(|_| damaged())?;
-    Ok(Loss { meta: parse_meta(&bytes[..META_SIZE])?, segment: word(bytes, META_SIZE) })
+    match bytes.len() {
+        LOSS_SIZE => Ok(Loss::certain(parse_meta(&bytes[..META_SIZE])?, word(bytes, META_SIZE))),
+        _ => Entry::parse(bytes).map(Loss::keeping),
+    }
 }
 
 fn meta_bytes(meta: &ShardMeta) -> [u8; META_SIZE] {

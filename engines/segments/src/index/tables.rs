@@ -2,7 +2,7 @@
 //!
 //! Owns: reading them. Knows nothing of: whether they are complete.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use proto::block::{ShardKey, ShardMeta};
 use types::{ChunkId, ChunkKey, DiskUuid, Generation, Result};
 
 use super::row::{
-    Checkpoint, Entry, Loss, ShardState, Totals, Usage, damaged, key_bytes, loss_bytes, parse_fresh,
+    Checkpoint, Entry, Gap, Loss, ShardState, Totals, Usage, damaged, key_bytes, loss_bytes, parse_fresh,
     parse_key, parse_loss, parse_scrub, scrub_bytes,
 };
 use crate::progress::ScrubProgress;
@@ -22,6 +22,7 @@ pub(super) const QUARANTINE: u8 = b'q';
 pub(super) const LOST: u8 = b'l';
 pub(super) const FRESH: u8 = b'f';
 const SEGMENTS: u8 = b'g';
+const GAPS: u8 = b'u';
 pub(super) const CHECKPOINT: &[u8] = b"c";
 const SEALED: &[u8] = b"b";
 const SCRUB: &[u8] = b"k";
@@ -220,6 +221,36 @@ impl Tables {
         Ok(self.kv.get(&extent_key(segment, offset))?.is_some())
     }
 
+    /// The stretches whose records are unknown.
+    pub(crate) fn gaps(&self) -> Result<Vec<Gap>> {
+        let mut gaps = Vec::new();
+        self.each(GAPS, |key, value| Gap::parse(key, value).map(|gap| gaps.push(gap)))?;
+        Ok(gaps)
+    }
+
+    /// Records a gap found during a rebuild.
+    pub(crate) fn record_gap(&self, gap: Gap) -> Result<()> {
+        let mut batch = Batch::new();
+        batch.put(&gap_key(gap), &gap.end.to_le_bytes());
+        self.kv.write(batch, Durability::Buffered)
+    }
+
+    pub(crate) fn forget_gaps(&self) -> Result<()> {
+        let mut batch = Batch::new();
+        batch.delete_range(&[GAPS], &kv::prefix_end(&[GAPS]));
+        self.kv.write(batch, Durability::Buffered)
+    }
+
+    /// The segments with bytes that could not be read and may be needed. Compaction must leave them alone.
+    pub(crate) fn pinned(&self) -> Result<BTreeSet<u32>> {
+        let mut pinned = BTreeSet::from_iter(self.gaps()?.into_iter().map(|gap| gap.segment));
+        self.each(LOST, |_, value| {
+            pinned.extend(parse_loss(value)?.kept.map(|entry| entry.segment));
+            Ok(())
+        })?;
+        Ok(pinned)
+    }
+
     /// The corruption counts.
     pub(crate) fn damage(&self) -> Result<Damage> {
         Ok(Damage { quarantined: self.count(QUARANTINE)?, lost: self.count(LOST)? })
@@ -238,7 +269,7 @@ impl Tables {
     pub(crate) fn clear(&self) -> Result<()> {
         let mut batch = Batch::new();
         let single = [SEALED, CHECKPOINT, SCRUB, TRUSTED].map(|key| key[0]);
-        for prefix in [FRESH, SEGMENTS, LOST, QUARANTINE, SHARDS].into_iter().chain(single) {
+        for prefix in [FRESH, SEGMENTS, LOST, QUARANTINE, SHARDS, GAPS].into_iter().chain(single) {
             batch.delete_range(&[prefix], &kv::prefix_end(&[prefix]));
         }
         self.kv.write(batch, Durability::Buffered)
@@ -394,6 +425,10 @@ impl Tables {
 
 pub(super) fn segment_key(segment: u32) -> Vec<u8> {
     [&[SEGMENTS], &segment.to_be_bytes()[..]].concat()
+}
+
+pub(super) fn gap_key(gap: Gap) -> Vec<u8> {
+    [&[GAPS], &gap.segment.to_be_bytes()[..], &gap.start.to_be_bytes()].concat()
 }
 
 pub(super) fn extent_key(segment: u32, offset: u64) -> Vec<u8> {

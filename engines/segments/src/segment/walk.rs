@@ -7,7 +7,6 @@ use std::io;
 use std::ops::Range;
 
 use env::File;
-use env::mutant::Mutant;
 use types::limits::KIB;
 
 use super::{ReadOutcome, read_twice};
@@ -56,6 +55,13 @@ pub(crate) struct Bad {
     /// May be a torn write: everything after it is readable and holds no valid record of a later batch.
     pub(crate) may_be_torn: bool,
     pub(crate) is_unreadable: bool,
+}
+
+impl Bad {
+    /// Whether a file of this length ends inside the record. No wrong read can feign that.
+    pub(crate) fn is_cut_short(&self, len: u64) -> bool {
+        self.header.map_or(self.offset + HEADER_SIZE as u64, |header| header.end()) > len
+    }
 }
 
 /// Walks from one offset to another.
@@ -122,8 +128,7 @@ impl<'a> Walk<'a> {
             met_unreadable |= search.met_unreadable;
         }
         self.offset = known_end.unwrap_or(next);
-        let is_readable = Mutant::ErrorAsTail.is_planted() || (!is_unreadable && !met_unreadable);
-        let may_be_torn = !is_proven && is_readable;
+        let may_be_torn = !is_proven && !is_unreadable && !met_unreadable;
         Ok(Bad { offset, size: self.offset - offset, flaw, header, may_be_torn, is_unreadable })
     }
 

@@ -179,16 +179,50 @@ fn damaged_records_are_lost_and_the_rest_is_moved() {
         let ShardState::Stored(entry) = engine.shared.known(&key(4)).unwrap() else { panic!() };
         disk.sim.flip_bit(&segment_path(1), u64::from(entry.offset) + at, 2);
         compact(&mut engine, 1).unwrap();
-        assert_eq!(segments(&disk).len(), 1, "{at}, sealed: {is_sealed}");
-        let mut engine = check_always(&disk, &kv, engine, &[2, 3, 5, 6, 7, 8], &[4]);
-        // A shard stays lost, wherever its marker moves, until it is stored again.
+        assert_eq!(segments(&disk), [1, 2], "{at}, sealed: {is_sealed}");
+        check(&engine, &[2, 3, 5, 6, 7, 8], &[4], "compacted");
+        // The damaged record stays until the shard is stored again.
+        drop(engine);
+        disk.restart();
+        let mut engine = open(&disk, &kv).unwrap();
         compact(&mut engine, 0).unwrap();
-        let mut engine = check_always(&disk, &MemKv::new(7), engine, &[2, 3, 5, 6, 7, 8], &[4]);
+        assert_eq!(engine.shared.known(&key(4)).unwrap().record(), Some(entry));
+        check(&engine, &[2, 3, 5, 6, 7, 8], &[4], "opened again");
         assert_eq!(engine.commit(&[put(4)]), [Ok(())]);
         compact(&mut engine, 0).unwrap();
-        check(&engine, &[2, 3, 4, 5, 6, 7, 8], &[], "put again");
-        drop(engine);
-        check(&open(&disk, &MemKv::new(9)).unwrap(), &[2, 3, 4, 5, 6, 7, 8], &[], "put again, rebuilt");
+        assert!(!segments(&disk).contains(&1));
+        check_always(&disk, &kv, engine, &[2, 3, 4, 5, 6, 7, 8], &[]);
+    }
+}
+
+#[test]
+fn a_distrusted_shard_stays_lost_wherever_its_marker_moves() {
+    let (disk, kv, mut engine) = filled(3);
+    engine.segment_size = 1 << 20;
+    assert_eq!(engine.commit(&[Change::Distrust { key: key(2) }]), [Ok(())]);
+    delete(&mut engine, &[3]);
+    compact(&mut engine, 1).unwrap();
+    assert!(!segments(&disk).contains(&2) && !segments(&disk).contains(&3), "{:?}", segments(&disk));
+    check_always(&disk, &kv, engine, &[1], &[2]);
+}
+
+/// On a full disk only the end of a segment is moved and cut off.
+#[test]
+fn an_unreadable_end_is_not_cut_off() {
+    for at in [20, 110] {
+        let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
+        let mut engine = open(&disk, &kv).unwrap();
+        assert_eq!(engine.commit(&[put(1), put(2)]), [Ok(()), Ok(())]);
+        assert_eq!(engine.commit(&[Change::Roll { segment: 1 }]), [Ok(())]);
+        let tables = engine.shared.index.tables();
+        let start = u64::from(tables.entry(&key(2)).unwrap().unwrap().offset);
+        disk.make_unreadable(&segment_path(1), start + at..start + at + 1);
+        engine.shared.compaction().job =
+            Some(CompactionJob { tables, segment: 1, start, offset: start, others: vec![1, 2] });
+        assert_eq!(compact(&mut engine, 50).is_ok(), at == 110);
+        disk.make_unreadable(&segment_path(1), 0..0);
+        let entry = engine.shared.known(&key(2)).unwrap().record().unwrap();
+        assert_eq!(read_record(&engine.shared, &key(2), &entry, None), Ok(payload(2)), "{at}");
     }
 }
 

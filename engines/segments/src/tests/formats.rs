@@ -254,12 +254,12 @@ fn rows_of_the_index() {
     let mut normal = change(false);
     normal.put(key(1), entry(1)).unwrap();
     normal.put(key(2), entry(6)).unwrap();
-    normal.lose(key(3), Loss { meta: meta(1), segment: 7 }).unwrap();
+    normal.lose(key(3), Loss::certain(meta(1), 7)).unwrap();
     normal.quarantine(0x0102, 4096, 8);
     normal.commit(DiskUuid([0xd1; 16]), Some((6, 0x0304_0000))).unwrap();
     let mut fresh = change(true);
     fresh.put(key(4), entry(1)).unwrap();
-    fresh.lose(key(5), Loss { meta: meta(6), segment: 7 }).unwrap();
+    fresh.lose(key(5), Loss::certain(meta(6), 7)).unwrap();
     fresh.delete(key(6)).unwrap();
     fresh.commit(DiskUuid([0xd1; 16]), None).unwrap();
     tables.set_sealed_before(4).unwrap();
