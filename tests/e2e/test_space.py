@@ -83,7 +83,7 @@ def test_purged_files_give_their_space_back(cluster, work, megabytes):
     assert cluster.stop(signal.SIGKILL) == 137, "kill -9"
     cluster.serve("[gc]", "grace = 0")
     assert reads_back(admin, "/tree/kept", tree / "kept"), "the files are intact after a restart"
-    assert admin("admin", "heal", "status"), "nothing is missing on any disk"
+    assert eventually(lambda: admin.attempt("admin", "heal", "status").code == 0), "nothing is missing on any disk"
 
 
 def check_versions_share_chunks(admin, file):

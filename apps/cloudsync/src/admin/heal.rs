@@ -1,14 +1,15 @@
 //! `admin heal`: repair progress.
 
-use client::health::storm;
+use client::health::{Health, Slots, disk_problem, disk_report, storm};
 use commands::exit::{self, Exit};
 use commands::output::{Outcome, Table, size};
 use device::Session;
 use proto::cluster::ClusterStatus;
 use proto::disks::{DiskHealing, HealLimit};
-use proto::map::Role;
+use proto::index::IndexStats;
+use proto::map::{DiskState, Role};
 use serde_json::{Value, json};
-use types::{DiskId, NodeId};
+use types::{DiskId, NodeId, counted};
 
 /// A node's repair status, or the error from requesting it.
 type NodeHealing = (NodeId, Result<Vec<(DiskId, DiskHealing)>, String>);
@@ -21,7 +22,30 @@ pub async fn status(session: &Session, status: &ClusterStatus) -> exit::Result<O
         (*id, healing.map(|healing| healing.disks.into_iter().collect()).map_err(|e| e.to_string()))
     });
     let reports = futures::future::join_all(requests).await;
-    Ok(describe(&reports, storm(&status.map).as_deref()))
+    let left = [chunks_left(session.blocks().stats().await), disks_left(status)].concat();
+    Ok(describe(&reports, storm(&status.map).as_deref(), &left))
+}
+
+/// What the chunk index lists as lost or short of shards. No node's progress shows what it has given up on.
+fn chunks_left(stats: types::Result<IndexStats>) -> Vec<String> {
+    let mut health = Health::default();
+    match stats {
+        Ok(stats) => health.judge_chunks(&stats),
+        Err(e) => health.problems.push(format!("the chunk index did not say what is missing: {e}")),
+    }
+    health.problems
+}
+
+/// The disks in use that are away, or may lack shards.
+fn disks_left(status: &ClusterStatus) -> Vec<String> {
+    let map = &status.map;
+    let in_use = map.disks.keys().copied().filter(|id| Slots::on_disk(map, *id) > 0);
+    let problem = |id: DiskId| match disk_report(status, id).map(|report| report.state) {
+        _ if !map.is_readable(id) => Some(format!("disk {id} is away, and its shards have not been rebuilt")),
+        Some(DiskState::Healthy) => disk_problem(status, id),
+        _ => None,
+    };
+    in_use.filter_map(problem).collect()
 }
 
 /// Describes a repair bottleneck.
@@ -44,7 +68,7 @@ fn format_remaining(seconds: u64) -> String {
     }
 }
 
-fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
+fn describe(reports: &[NodeHealing], storm: Option<&str>, left: &[String]) -> Outcome {
     let mut table = Table::new(&[
         "disk", "node", ">slots", ">done", ">aside", ">made", ">bytes", ">rate", "limit", "left",
     ]);
@@ -67,8 +91,11 @@ fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
         }
     }
     if aside > 0 {
-        warnings.push(format!("{aside} shards cannot be rebuilt yet: bring back the unavailable disks"));
+        let shards = counted(aside, "shard");
+        warnings
+            .push(format!("{shards} could not be rebuilt yet: check the disks that are away or have errors"));
     }
+    warnings.extend_from_slice(left);
     let is_complete = slots == 0 && warnings.is_empty();
     let text = match (values.is_empty(), is_complete) {
         (true, true) => "nothing to repair, and no repairs since the nodes started".to_owned(),
@@ -77,7 +104,8 @@ fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
         (false, false) => table.render(),
     };
     let exit = if is_complete { Exit::Ok } else { Exit::Degraded };
-    let json = json!({ "disks": values, "slots": slots, "aside": aside, "storm": storm });
+    let json =
+        json!({ "disks": values, "slots": slots, "aside": aside, "storm": storm, "problems": warnings });
     Outcome { text, json, warnings, exit, left: Vec::new() }
 }
 
@@ -132,7 +160,7 @@ mod tests {
 
     #[track_caller]
     fn check(reports: &[NodeHealing], storm: Option<&str>, exit: Exit, want: Expect) {
-        let outcome = describe(reports, storm);
+        let outcome = describe(reports, storm, &[]);
         let warnings: String = outcome.warnings.iter().map(|line| format!("! {line}\n")).collect();
         assert_eq!(outcome.exit, exit);
         want.assert_eq(&format!("{}\n{warnings}", outcome.text.trim_end()));
@@ -167,7 +195,7 @@ mod tests {
             3     2         0  25.0 %      0    30  5.0 MB  2.0 MB/s  -                    -
             ! repair waits: 3 disks in 3 nodes are unavailable at once
             ! node 3 did not report its progress: unavailable: no answer
-            ! 7 shards cannot be rebuilt yet: bring back the unavailable disks
+            ! 7 shards could not be rebuilt yet: check the disks that are away or have errors
         "#]],
         );
         check(
@@ -180,6 +208,22 @@ mod tests {
             nothing to repair
         "#]],
         );
+    }
+
+    #[test]
+    fn what_could_not_be_repaired_is_not_called_finished() {
+        let idle = [(NodeId(1), Ok(vec![(DiskId(1), healing(0, 0, HealLimit::Nothing))]))];
+        assert_eq!(describe(&idle, None, &chunks_left(Ok(IndexStats::default()))).exit, Exit::Ok);
+        for (stats, want) in [
+            (Ok(IndexStats { lost: 2, ..IndexStats::default() }), "2 chunks cannot be read"),
+            (Ok(IndexStats { thin: 1, ..IndexStats::default() }), "1 chunk having lost shards"),
+            (Err(types::Error::unavailable("no answer")), "did not say what is missing"),
+        ] {
+            let outcome = describe(&idle, None, &chunks_left(stats));
+            assert_eq!(outcome.exit, Exit::Degraded, "{want}");
+            assert!(outcome.warnings[0].contains(want), "{:?}", outcome.warnings);
+            assert!(!outcome.text.contains("nothing to repair"), "{}", outcome.text);
+        }
     }
 
     #[test]
