@@ -105,7 +105,10 @@ def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, gues
     assert bob.web.query("/entry", ns=outer)["bytes"] == 0
     assert "secret" in str(ann.web.query("/activity", ns=outer))
     assert "secret" not in str(bob.web.query("/activity", ns=outer))
-    assert archived(bob.web.request("GET", f"/zip?ns={outer}&path=/")) == [f"{top[1:]}/", f"{top[1:]}/team/"]
+    response = bob.web.request("GET", f"/zip?ns={outer}&path=/")
+    assert archived(response) == [f"{top[1:]}/", f"{top[1:]}/team/", "not-included.txt"]
+    omitted = zipfile.ZipFile(io.BytesIO(response.body)).read("not-included.txt").decode()
+    assert omitted.splitlines()[2:] == [f"{top[1:]}/team/: you cannot open this folder"]
     (refused,) = bob.web.change({"op": "move", "path": "/team/notes", "to": "/taken"}, ns=outer)
     assert not refused["ok"]
     done(bob, {"op": "mkdir", "path": "/above"}, ns=outer)

@@ -89,6 +89,22 @@ def test_what_a_client_cannot_see_it_neither_deletes_nor_collides_with(module_cl
     expect(Dav.of(bob.web)("MKCOL", "/team"), 201)
 
 
+def test_no_download_passes_over_a_symbolic_link_in_silence(ann, dav, top, work):
+    (work / "link").symlink_to("elsewhere")
+    ann.cli("put", work, f"{top}/links")
+    for route in (f"/content?path={top}/links/link", f"/content/pieces?path={top}/links/link"):
+        assert "symbolic link" in expect(ann.web.request("GET", route), 400).text
+    guest, prefix = Browser(dav.url), link(ann, f"{top}/links")
+    assert "symbolic link" in expect(guest.request("GET", f"{prefix}/content?path=/link"), 400).text
+    expect(dav("GET", f"{top}/links/link"), 404)
+
+    expect(ann.web.put(f"{top}/not-included.txt", b"her own"), 200)
+    response = expect(ann.web.request("GET", f"/zip?path={top}/links&path={top}/not-included.txt"), 200)
+    archive = zipfile.ZipFile(io.BytesIO(response.body))
+    assert archive.read("not-included.txt") == b"her own"
+    assert archive.read("not-included (2).txt").decode().splitlines()[2:] == ["links/link: it is a symbolic link"]
+
+
 def test_the_parts_of_a_file_that_does_not_fit_are_dropped(module_cluster, ann):
     cyd = Person.join(module_cluster, "cyd")
     module_cluster.admin("admin", "user", "quota", "cyd", "50KB")

@@ -1,5 +1,6 @@
 //! Walks a tree through its shared folders.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::join_all;
@@ -68,6 +69,7 @@ pub struct Walk {
     drive: Drive,
     stack: Vec<Pending>,
     skips_hidden: bool,
+    unlisted: BTreeMap<Path, &'static str>,
 }
 
 impl Drive {
@@ -78,6 +80,7 @@ impl Drive {
             drive: self.clone(),
             stack: vec![Pending { entry: top, above, children: None }],
             skips_hidden: false,
+            unlisted: BTreeMap::new(),
         }
     }
 }
@@ -99,12 +102,19 @@ impl Walk {
                 Vec::from_iter(near.filter(|(_, pending)| is_unlisted(pending)).map(|(index, _)| index));
             let listed = join_all(near.iter().map(|index| self.list(&self.stack[*index]))).await;
             for (index, children) in near.into_iter().zip(listed) {
-                self.stack[index].children = Some(children?);
+                let (pending, children) = (&mut self.stack[index], children?);
+                self.unlisted.extend(children.as_ref().err().map(|why| (pending.entry.path.clone(), *why)));
+                pending.children = Some(children.unwrap_or_default());
             }
         }
         let Some(Pending { entry, children, .. }) = self.stack.pop() else { return Ok(None) };
         self.stack.extend(children.into_iter().flatten().rev());
         Ok(Some(entry))
+    }
+
+    /// Why a folder that the walk has returned only looks empty, if it does.
+    pub fn why_unlisted(&self, folder: &Path) -> Option<&'static str> {
+        self.unlisted.get(folder).copied()
     }
 
     /// All remaining entries.
@@ -116,17 +126,24 @@ impl Walk {
         Ok(all)
     }
 
-    async fn list(&self, Pending { entry: folder, above, .. }: &Pending) -> Result<Vec<Pending>> {
+    /// A folder's entries, or why they are left out.
+    async fn list(
+        &self,
+        Pending { entry: folder, above, .. }: &Pending,
+    ) -> Result<Result<Vec<Pending>, &'static str>> {
         let mount = folder.stored.mount();
         let (volume, dir, above) = match mount {
-            Some(id) if above.contains(&id) => return Ok(Vec::new()),
+            Some(id) if above.contains(&id) => return Ok(Err("the folder leads back to one above it")),
             Some(id) => (self.drive.handle(id), Path::root(), above.iter().copied().chain([id]).collect()),
             None => (folder.volume.clone(), folder.inner_path.clone(), above.clone()),
         };
         let entries = match volume.list_whole_dir(&dir).await {
-            // It was removed since its parent was listed.
-            Err(e) if e.kind() == ErrorKind::NotFound => Vec::new(),
-            Err(e) if e.kind() == ErrorKind::Denied && mount.is_some() => Vec::new(),
+            Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Denied) && mount.is_some() => {
+                return Ok(Err("you cannot open this folder"));
+            }
+            Err(e) if e.kind() == ErrorKind::NotFound => {
+                return Ok(Err("the folder was moved or removed meanwhile"));
+            }
             entries => entries?,
         };
         let child = |stored: Entry| {
@@ -139,6 +156,7 @@ impl Walk {
             .into_iter()
             .filter(|entry| !self.skips_hidden || entry.name != HIDDEN_DIR)
             .map(child)
-            .collect()
+            .collect::<Result<_>>()
+            .map(Ok)
     }
 }

@@ -17,11 +17,11 @@ use front::Payload;
 use futures::stream::{self, BoxStream, StreamExt};
 use serde::Deserialize;
 use tokio::sync::mpsc;
-use types::{Error, Path, Result};
+use types::{Error, ErrorKind, Path, Result};
 use utoipa::IntoParams;
 
 use crate::app::App;
-use crate::files::content::{attachment, bytes_of};
+use crate::files::content::{attachment, bytes_of, with_content};
 use crate::files::entries::modified;
 use crate::limits::{ARCHIVE_ENTRY_COUNT_MAX, ARCHIVE_FORM_SIZE_MAX, ARCHIVE_QUEUE_COUNT_MAX};
 use crate::problem::{self, Problem, Reason};
@@ -34,6 +34,8 @@ use names::ZipNames;
 const NAME: &str = "cloudsync.zip";
 /// The folder in an archive of a whole home.
 const TOP_NAME: &str = "files";
+/// The file that names what an archive lacks.
+const OMITTED_NAME: &str = "not-included.txt";
 
 /// The entries to download.
 #[derive(Deserialize, IntoParams)]
@@ -109,7 +111,8 @@ async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Re
     visitor.reader.admit(Payload::Archive).await?;
     visitor.count_download(&format!("{}{more}", paths[0])).await?;
     let (archive, response) = ZipStream::begin(&visitor, drive, &name);
-    env::task::spawn(archive.run(selection));
+    let now = (app.config.env.clock.wall().0 / 1000) as i64;
+    env::task::spawn(archive.run(selection, now));
     Ok(response)
 }
 
@@ -136,13 +139,25 @@ impl ZipStream {
         (archive, attachment(name, "application/zip", Body::from_stream(bytes)))
     }
 
-    async fn run(mut self, selection: Vec<(String, DriveEntry)>) {
+    async fn run(mut self, selection: Vec<(String, DriveEntry)>, now: i64) {
+        let mut omitted = Vec::new();
         for (name, entry) in selection {
-            if let Err(e) = self.add_tree(&name, entry).await {
+            if let Err(e) = self.add_tree(&name, entry, &mut omitted).await {
                 return self.finish(Err(e)).await;
             }
         }
-        self.finish(Ok(())).await;
+        let added = self.add_omitted("These are not in the archive.", &omitted, now).await;
+        self.finish(added).await;
+    }
+
+    /// Lists what was left out, if anything. It comes last, so that no file loses its name to it.
+    async fn add_omitted(&mut self, heading: &str, lines: &[String], now: i64) -> Result<()> {
+        if lines.is_empty() {
+            return Ok(());
+        }
+        let lines = Vec::from_iter(lines.iter().map(|line| line.replace(char::is_control, "?")));
+        let (name, text) = (self.names.add("", OMITTED_NAME), format!("{heading}\n\n{}\n", lines.join("\n")));
+        self.add_text(&name, now, &text).await
     }
 
     /// An error aborts the connection, so that a partial archive does not look complete.
@@ -157,8 +172,8 @@ impl ZipStream {
             .map_err(|_| Error::unavailable("the client stopped reading the archive"))
     }
 
-    /// Adds an entry recursively.
-    async fn add_tree(&mut self, name: &str, top: DriveEntry) -> Result<()> {
+    /// Adds an entry recursively. `omitted` gets only names from the reader's own listings.
+    async fn add_tree(&mut self, name: &str, top: DriveEntry, omitted: &mut Vec<String>) -> Result<()> {
         let (top_name, depth) = (self.names.add("", name), top.path.names().len());
         let mut folders = BTreeMap::<Path, String>::new();
         let (mut walk, mut count) = (self.drive.walk(top).without_hidden(), 0);
@@ -179,18 +194,33 @@ impl ZipStream {
             match entry.kind() {
                 EntryKind::Folder => {
                     let head = self.writer.folder(&name, modified);
+                    omitted.extend(walk.why_unlisted(&entry.path).map(|why| format!("{name}/: {why}")));
                     folders.insert(entry.path, name);
                     self.send(head).await?;
                 }
                 EntryKind::File => {
-                    let opened = entry.volume.open_version(&entry.inner_path, None).await?;
+                    let opened = entry.volume.open_version(&entry.inner_path, None).await;
+                    let opened = match opened.and_then(with_content) {
+                        Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Invalid) => {
+                            omitted.push(format!("{name}: the file was moved or removed meanwhile"));
+                            continue;
+                        }
+                        opened => opened?,
+                    };
                     self.add_file(opened, &name, modified).await?;
                 }
-                // Skip symlinks, whose targets are meaningless elsewhere.
-                EntryKind::Symlink => {}
+                // Its target is meaningless elsewhere.
+                EntryKind::Symlink => omitted.push(format!("{name}: it is a symbolic link")),
             }
         }
         Ok(())
+    }
+
+    async fn add_text(&mut self, name: &str, modified: i64, text: &str) -> Result<()> {
+        let (head, mut file) = self.writer.begin(name, modified, text.len() as u64);
+        let body = self.writer.add(&mut file, text.as_bytes());
+        let end = self.writer.end(file);
+        self.send([head, body, end].concat()).await
     }
 
     async fn add_file(&mut self, opened: proto::namespace::Opened, name: &str, modified: i64) -> Result<()> {

@@ -113,6 +113,7 @@ pub async fn serve(
     headers: &HeaderMap,
 ) -> Result<Response> {
     let Served { opened, etag: tag, name, path, is_download } = served;
+    let opened = with_content(opened)?;
     let mut response = Response::new(Body::empty());
     let response_headers = response.headers_mut();
     serve_safely(response_headers, &name, &opened.version.attributes.media_type, is_download);
@@ -182,9 +183,17 @@ pub async fn open(
     path: &Path,
     version: Option<VersionId>,
 ) -> Result<Opened, Error> {
-    match person.link_target.filter(|target| target.is_file) {
-        Some(target) => space.namespace.open_file(&FileRef::Inode(target.inode), version).await,
-        None => space.namespace.open_version(path, version).await,
+    with_content(match person.link_target.filter(|target| target.is_file) {
+        Some(target) => space.namespace.open_file(&FileRef::Inode(target.inode), version).await?,
+        None => space.namespace.open_version(path, version).await?,
+    })
+}
+
+/// Refuses a symbolic link, which has a size but no bytes.
+pub(super) fn with_content(opened: Opened) -> Result<Opened, Error> {
+    match opened.version.target.is_empty() {
+        true => Ok(opened),
+        false => Err(Error::invalid("this is a symbolic link, which has no content: open what it points to")),
     }
 }
 

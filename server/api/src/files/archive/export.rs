@@ -82,17 +82,6 @@ impl ZipStream {
                 }
             }
         }
-        if export.omitted.is_empty() {
-            return Ok(());
-        }
-        let text = format!("These are not in the export.\n\n{}\n", export.omitted.join("\n"));
-        self.add_text("not-included.txt", now, &text).await
-    }
-
-    async fn add_text(&mut self, name: &str, modified: i64, text: &str) -> Result<()> {
-        let (head, mut file) = self.writer.begin(name, modified, text.len() as u64);
-        let body = self.writer.add(&mut file, text.as_bytes());
-        let end = self.writer.end(file);
-        self.send([head, body, end].concat()).await
+        self.add_omitted("These are not in the export.", &export.omitted, now).await
     }
 }
