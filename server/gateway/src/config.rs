@@ -1,5 +1,6 @@
 //! Gateway configuration.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,6 +34,8 @@ pub struct Config {
     pub web_domain: Option<String>,
     /// The event webhook and its HTTP client.
     pub webhook: Option<(String, Arc<dyn Web>)>,
+    /// The directory in which events wait for it.
+    pub event_dir: PathBuf,
     /// Trusted reverse proxies.
     pub proxies: Vec<net::Subnet>,
     /// Response counters.

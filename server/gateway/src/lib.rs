@@ -1,7 +1,7 @@
 //! The S3 gateway.
 //!
-//! Owns: translating S3 requests to cluster requests and back. Stateless apart from caches, so any number of
-//! gateways behave alike.
+//! Owns: translating S3 requests to cluster requests and back. Stateless apart from caches and undelivered events, so
+//! any number of gateways behave alike.
 //! Knows nothing of: storage layout, the cluster's authorization rules. Each request runs with its signer's
 //! permissions.
 

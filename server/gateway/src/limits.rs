@@ -12,10 +12,10 @@ pub const GATEWAY_SESSION_COUNT_MAX: usize = 256;
 pub const GATEWAY_BUCKET_COUNT_MAX: usize = 1024;
 /// How long a gateway caches a rejected access key, since clients retry persistently.
 pub const GATEWAY_REJECTION_CACHE_TIME: Duration = Duration::from_secs(10);
-/// Maximum number of event notifications awaiting delivery.
-pub const EVENT_QUEUE_COUNT_MAX: usize = 20_000;
-/// Their maximum total size. An event has about 700 bytes, but users choose its key and configuration id.
-pub const EVENT_QUEUE_SIZE_MAX: usize = 16 * MIB;
+/// Number of requests whose events wait on disk, at which further ones are refused. Each has a file.
+pub const EVENT_QUEUE_COUNT_MAX: usize = 100_000;
+/// The same for their total size. An event has about 700 bytes, but users choose its key and configuration id.
+pub const EVENT_QUEUE_SIZE_MAX: u64 = 256 * MIB as u64;
 /// How often the webhook may reject an event as invalid before it is dropped, so that later ones get through.
 pub const EVENT_REJECTION_COUNT_MAX: usize = 5;
 /// Delay after an event's first failed delivery. It doubles with each further one.

@@ -54,6 +54,7 @@ mod rules;
 mod settings;
 mod signed;
 mod signer;
+mod spool;
 mod subject;
 mod tags;
 mod unset;
@@ -102,7 +103,8 @@ impl S3Frontend {
         let domain = config.domain.clone();
         let sessions = Arc::new(SessionCache::new(config));
         let credentials = credentials::Credentials::new(sessions.clone());
-        let webhook = webhook::Webhook::start(sessions.config().webhook.clone());
+        let Config { env, webhook, event_dir, .. } = sessions.config();
+        let webhook = webhook::Webhook::start(webhook.clone(), &env.disk, event_dir)?;
         let period = sessions.config().log_period;
         let (rules, logs) = Default::default();
         let limiter = front::ConcurrencyLimiter::new(sessions.config().counters.clone());
@@ -140,6 +142,7 @@ impl S3Frontend {
     /// Flushes buffered data at shutdown.
     pub async fn close(&self) {
         self.logging.abort();
+        self.app.webhook.stop();
         let _ = env::time::timeout(GATEWAY_STOP_TIMEOUT, Box::pin(log::deliver(&self.app))).await;
     }
 
@@ -207,6 +210,7 @@ impl S3Frontend {
 impl Drop for S3Frontend {
     fn drop(&mut self) {
         self.logging.abort();
+        self.app.webhook.stop();
     }
 }
 

@@ -44,7 +44,8 @@ const MAP: &str = "map";
 /// misreading.
 const MAGIC: [u8; 4] = *b"CSNF";
 /// The directories that earlier releases left open to other users. Each disk is closed when it opens, since it may hang.
-const DIRECTORIES: [&str; 7] = ["backups", "deletions", "indexes", "keys", "meta", "scratch", "search"];
+const DIRECTORIES: [&str; 8] =
+    ["backups", "deletions", "events", "indexes", "keys", "meta", "scratch", "search"];
 /// How the names of their other entries begin. A data directory that holds anything else has further uses.
 const OTHER_ENTRIES: [&str; 14] = [
     LOCK,

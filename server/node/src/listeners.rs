@@ -180,6 +180,7 @@ impl Listeners {
             region: config.region.clone(),
             web_domain: some(&config.web_domain),
             webhook,
+            event_dir: view.home.join("events"),
             log_period: config.log_period,
             proxies: config.proxies.clone(),
             counters: view.s3,

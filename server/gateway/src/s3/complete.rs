@@ -203,6 +203,7 @@ pub async fn complete(
     check_whole(input, (&initial, &fields), size)?;
     let condition = object::condition(&request.headers, "")?;
     conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
+    app.check_event_room(&input.bucket).await?;
     if rules.objects.has_files {
         encryption::check_multipart(&rules, &initial)?;
         let mut all: Fields = initial.clone().into_iter().chain(fields.clone()).collect();
@@ -221,7 +222,7 @@ pub async fn complete(
                 }
                 done => done.map_err(to_s3_error)?,
             };
-            publish(&app, &rules, &request, (size, &etag, done));
+            publish(&app, &rules, &request, (size, &etag, done)).await?;
             Ok(respond(&app, &request, &etag, done.version, (&initial, &fields)))
         };
         return if size > KEEPALIVE_THRESHOLD {
@@ -233,7 +234,7 @@ pub async fn complete(
     let about = Details { etag: etag.clone(), fields: fields.clone(), ..Details::default() };
     let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: PART_SIZE_MIN, about };
     let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
-    publish(app, &rules, &request, (size, &etag, done));
+    publish(app, &rules, &request, (size, &etag, done)).await?;
     Ok(respond(app, &request, &etag, done.version, (&initial, &fields)))
 }
 
@@ -281,16 +282,16 @@ fn respond_with_keepalives(
     S3Response::new(CompleteMultipartUploadOutput { future: Some(Box::pin(store)), ..Default::default() })
 }
 
-fn publish(
+async fn publish(
     app: &AppState,
     rules: &Rules,
     request: &S3Request<CompleteMultipartUploadInput>,
     (size, etag, done): (u64, &str, Done),
-) {
+) -> S3Result<()> {
     let (name, request_context) =
         ("ObjectCreated:CompleteMultipartUpload", RequestContext::of(&request.extensions));
     let CompleteMultipartUploadInput { bucket, key, .. } = &request.input;
-    app.publish(rules, &Event { name, bucket, key, size, etag, done, request_context });
+    app.publish(rules, &[Event { name, bucket, key, size, etag, done, request_context }]).await
 }
 
 fn respond(

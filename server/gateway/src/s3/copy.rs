@@ -185,6 +185,7 @@ pub async fn object(
             vec![content]
         }
     };
+    app.check_event_room(&input.bucket).await?;
     let sums = about.fields.clone();
     let condition = object::condition(&request.headers, "")?;
     let put = with_bucket!(session, &name, bucket => async {
@@ -195,10 +196,8 @@ pub async fn object(
     let rules = app.rules_of(&input.bucket).await?;
     let request_context = RequestContext::of(&request.extensions);
     let (name, size, etag) = ("ObjectCreated:Copy", stored.entry.size, &about.etag[..]);
-    app.publish(
-        &rules,
-        &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
-    );
+    let event = Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context };
+    app.publish(&rules, &[event]).await?;
     let sum = |name: &str| metadata::header(&sums, name);
     Ok(S3Response::new(encrypted!(
         CopyObjectOutput {

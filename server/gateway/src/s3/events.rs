@@ -1,7 +1,6 @@
 //! Sends S3 event notifications to the operator's webhook.
 //!
-//! Delivery is at least once while the gateway runs and its queue has room, but queued events die with it.
-//! Consumers that need every event should follow the journal.
+//! A request succeeds only once its events are on disk, and from there each is delivered at least once.
 
 use proto::namespace::Done;
 use s3s::dto::*;
@@ -69,20 +68,45 @@ impl Event<'_> {
 }
 
 impl AppState {
-    /// Publishes an event if the bucket subscribes to it.
-    pub fn publish(&self, rules: &Rules, event: &Event<'_>) {
+    /// Refuses a change in a bucket with notifications while its events would find no room.
+    pub async fn check_event_room(&self, bucket: &str) -> S3Result<()> {
+        if self.webhook.is_full()
+            && self.rules_of(bucket).await?.objects.settings.contains_key(name::NOTIFICATION)
+        {
+            return Err(s3_error!(SlowDown, "too many events are waiting for the webhook (s3.webhook)"));
+        }
+        Ok(())
+    }
+
+    /// Durably queues the events to which the bucket subscribes.
+    pub async fn publish(&self, rules: &Rules, events: &[Event<'_>]) -> S3Result<()> {
+        let texts = self.notifications(rules, events);
+        self.webhook.publish(texts).await.map_err(|e| {
+            tracing::error!("could not queue an event: {e}");
+            s3_error!(
+                InternalError,
+                "the change was made, but its event could not be queued: repeat the request"
+            )
+        })
+    }
+
+    fn notifications(&self, rules: &Rules, events: &[Event<'_>]) -> Vec<String> {
         if !self.webhook.is_configured() {
-            return;
+            return Vec::new();
         }
         let wanted: Option<NotificationConfiguration> =
             settings::read(&rules.objects, name::NOTIFICATION).ok().flatten();
         let topics = wanted.and_then(|wanted| wanted.topic_configurations).unwrap_or_default();
         let config = self.sessions.config();
         let time = super::convert::iso(config.env.clock.wall());
-        for topic in topics.iter().filter(|topic| is_wanted(topic, event)) {
-            let record = event.record(topic, rules.owner.as_ref(), (&config.region, &time));
-            self.webhook.publish(json!({ "Records": [record] }).to_string());
+        let mut texts = Vec::new();
+        for event in events {
+            for topic in topics.iter().filter(|topic| is_wanted(topic, event)) {
+                let record = event.record(topic, rules.owner.as_ref(), (&config.region, &time));
+                texts.push(json!({ "Records": [record] }).to_string());
+            }
         }
+        texts
     }
 }
 

@@ -59,6 +59,7 @@ pub async fn put(
     // Check the bucket and the caller's access before reading any data.
     let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(to_s3_error)?;
     body::check_quota(&bucket, &key, length).await?;
+    app.check_event_room(&request.input.bucket).await?;
     let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     about.etag = received.etag.clone();
     about.fields.extend(received.fields());
@@ -77,10 +78,8 @@ pub async fn put(
     let name = if request.method == http::Method::POST { "ObjectCreated:Post" } else { "ObjectCreated:Put" };
     let (size, etag, request_context) =
         (received.size, &received.etag[..], RequestContext::of(&request.extensions));
-    app.publish(
-        &rules,
-        &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
-    );
+    let event = Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context };
+    app.publish(&rules, &[event]).await?;
     let output = PutObjectOutput { expiration, ..stored(done, &received) };
     Ok(S3Response::new(encrypted!(output, &fields)))
 }

@@ -13,7 +13,6 @@ use super::app_state::{AppState, bucket_name};
 use super::error::{default_message, to_s3_error};
 use super::events::Event;
 use super::request_context::RequestContext;
-use super::rules::Rules;
 use super::{convert, object};
 use crate::session_cache::with_bucket;
 
@@ -43,19 +42,10 @@ fn outcome(done: Done, version: Option<ObjectVersion>) -> (Option<bool>, Option<
     (is_marker, named, marker)
 }
 
-fn publish(
-    app: &AppState,
-    rules: &Rules,
-    request_context: &RequestContext,
-    (bucket, key): (&str, &str),
-    done: Done,
-) {
+fn event<'a>(request_context: &RequestContext, (bucket, key): (&'a str, &'a str), done: Done) -> Event<'a> {
     let name =
         if done.version.is_some() { "ObjectRemoved:DeleteMarkerCreated" } else { "ObjectRemoved:Delete" };
-    app.publish(
-        rules,
-        &Event { name, bucket, key, size: 0, etag: "", done, request_context: request_context.clone() },
-    );
+    Event { name, bucket, key, size: 0, etag: "", done, request_context: request_context.clone() }
 }
 
 pub async fn one(
@@ -70,9 +60,11 @@ pub async fn one(
     let what = (&input.bucket[..], &input.key[..], input.version_id.as_ref());
     let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
     let op = remove(convert::key(&input.key)?, version, bypass, (tag, input.if_match_size, modified));
+    app.check_event_room(&input.bucket).await?;
     let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
     let rules = app.rules_of(&input.bucket).await?;
-    publish(app, &rules, &RequestContext::of(&request.extensions), (&input.bucket, &input.key), done);
+    let removed = event(&RequestContext::of(&request.extensions), (&input.bucket, &input.key), done);
+    app.publish(&rules, &[removed]).await?;
     let (delete_marker, named, marker) = outcome(done, version);
     Ok(S3Response::new(DeleteObjectOutput {
         delete_marker,
@@ -129,6 +121,9 @@ pub async fn many(
     }
     let (rules, request_context) =
         (app.rules_of(&input.bucket).await?, RequestContext::of(&request.extensions));
+    if !deletions.is_empty() {
+        app.check_event_room(&input.bucket).await?;
+    }
     // Batch consecutive deletions that use the same session.
     for run in deletions.chunk_by(|(_, one, ..), (_, next, ..)| Arc::ptr_eq(one, next)) {
         for run in run.chunks(BATCH_OP_COUNT_MAX) {
@@ -140,10 +135,11 @@ pub async fn many(
                 Err(e) if e.kind() == ErrorKind::Denied => run.iter().map(|_| Err(e.clone())).collect(),
                 done => done.map_err(to_s3_error)?,
             };
+            let mut events = Vec::new();
             for ((object, _, version, _), done) in run.iter().zip(done) {
                 match done {
                     Ok(done) => {
-                        publish(app, &rules, &request_context, (&input.bucket, &object.key), done);
+                        events.push(event(&request_context, (&input.bucket, &object.key), done));
                         if rules.logging.is_some() {
                             request_context.record_removed(&object.key);
                         }
@@ -162,6 +158,7 @@ pub async fn many(
                     Err(error) => refuse(object, to_s3_error(error)),
                 }
             }
+            app.publish(&rules, &events).await?;
         }
     }
     let is_quiet = input.delete.quiet.unwrap_or(false);

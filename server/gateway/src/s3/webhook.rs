@@ -1,16 +1,17 @@
-//! Delivers events to the webhook, one at a time and in order. They wait in memory for as long as it is down.
+//! Delivers events to the webhook, one at a time and in order. They wait on disk until it has accepted them.
 
+use std::path::Path;
 use std::sync::Arc;
 
+use env::Disk;
+use env::task::AbortHandle;
 use http::{Request, StatusCode};
 use net::Web;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tracing::warn;
 use types::{Error, Result};
 
-use crate::limits::{
-    EVENT_PAUSE, EVENT_PAUSE_MAX, EVENT_QUEUE_COUNT_MAX, EVENT_QUEUE_SIZE_MAX, EVENT_REJECTION_COUNT_MAX,
-};
+use super::spool::Spool;
+use crate::limits::{EVENT_PAUSE, EVENT_PAUSE_MAX, EVENT_REJECTION_COUNT_MAX};
 
 /// Answers that blame the event. Any other failure, such as a wrong path or password, can be mended at the receiver.
 const REJECTIONS: [StatusCode; 3] =
@@ -22,9 +23,9 @@ pub struct Webhook(Option<Queue>);
 
 #[derive(Clone, Debug)]
 struct Queue {
-    events: mpsc::Sender<(Box<str>, OwnedSemaphorePermit)>,
-    /// A permit per byte.
-    room: Arc<Semaphore>,
+    /// Each text has the events of one request, a line for each.
+    spool: Arc<Spool>,
+    delivery: AbortHandle,
 }
 
 impl Webhook {
@@ -33,28 +34,54 @@ impl Webhook {
         self.0.is_some()
     }
 
-    /// Queues an event, dropping it if the queue is full.
-    pub fn publish(&self, text: String) {
-        let Some(Queue { events, room }) = &self.0 else { return };
-        let permit = room.clone().try_acquire_many_owned(u32::try_from(text.len()).unwrap_or(u32::MAX));
-        let is_queued = permit.is_ok_and(|permit| events.try_send((text.into_boxed_str(), permit)).is_ok());
-        if !is_queued {
-            warn!("dropped an event: the queue for the webhook is full");
+    /// Whether so many events wait that no request may cause more.
+    pub fn is_full(&self) -> bool {
+        self.0.as_ref().is_some_and(|queue| queue.spool.is_full())
+    }
+
+    /// Returns once the events are durable. None may contain a line break.
+    pub async fn publish(&self, events: Vec<String>) -> Result<()> {
+        match &self.0 {
+            Some(queue) if !events.is_empty() => queue.spool.add(events.join("\n")).await,
+            _ => Ok(()),
         }
     }
 
-    /// Starts delivering to this URL.
-    pub fn start(webhook: Option<(String, Arc<dyn Web>)>) -> Self {
-        let Some((address, web)) = webhook else { return Self::default() };
-        let (events, mut waiting) = mpsc::channel::<(Box<str>, OwnedSemaphorePermit)>(EVENT_QUEUE_COUNT_MAX);
-        env::task::spawn(async move {
-            while let Some((text, _permit)) = waiting.recv().await {
-                if let Err(e) = deliver(&*web, &address, &text).await {
-                    warn!("dropped an event: {e}");
-                }
+    /// Starts delivering to this URL, first what waits in `dir`.
+    pub fn start(webhook: Option<(String, Arc<dyn Web>)>, disk: &Arc<dyn Disk>, dir: &Path) -> Result<Self> {
+        let Some((address, web)) = webhook else { return Ok(Self::default()) };
+        let spool = Spool::open(disk, dir).map_err(|e| Error::from(e).context(dir.display()))?;
+        let delivery = env::task::spawn(deliver_all(spool.clone(), web, address)).abort_handle();
+        Ok(Self(Some(Queue { spool, delivery })))
+    }
+
+    /// Leaves the remaining events to the next start.
+    pub fn stop(&self) {
+        if let Some(queue) = &self.0 {
+            queue.delivery.abort();
+        }
+    }
+}
+
+async fn deliver_all(spool: Arc<Spool>, web: Arc<dyn Web>, address: String) {
+    loop {
+        let number = spool.oldest().await;
+        let text = match spool.read(number).await {
+            Ok(text) => text,
+            Err(e) => {
+                warn!("events are waiting until their file can be read: {e}");
+                env::time::sleep(EVENT_PAUSE_MAX).await;
+                continue;
             }
-        });
-        Self(Some(Queue { events, room: Arc::new(Semaphore::new(EVENT_QUEUE_SIZE_MAX)) }))
+        };
+        for event in text.lines() {
+            if let Err(e) = deliver(&*web, &address, event).await {
+                warn!("dropped an event: {e}");
+            }
+        }
+        if let Err(e) = spool.remove(number).await {
+            warn!("could not remove the file of delivered events: {e}");
+        }
     }
 }
 
@@ -87,7 +114,9 @@ mod tests {
     use std::sync::Mutex;
 
     use async_trait::async_trait;
+    use env::disk::SimDisk;
     use http::Response;
+    use tokio::sync::mpsc;
 
     use super::*;
 
@@ -111,35 +140,48 @@ mod tests {
         }
     }
 
-    /// The sizes of the events that arrive, when events of these sizes are published at once.
-    async fn delivered(failures: Vec<u16>, sizes: &[usize]) -> Vec<usize> {
-        let (taken, mut arrivals) = mpsc::channel(sizes.len());
+    fn start(disk: &SimDisk, failures: Vec<u16>) -> (Webhook, mpsc::Receiver<Vec<u8>>) {
+        let (taken, arrivals) = mpsc::channel(9);
         let web: Arc<dyn Web> = Arc::new(Scripted { failures: Mutex::new(failures.into_iter()), taken });
-        let webhook = Webhook::start(Some(("https://receiver.test/".to_owned(), web)));
-        for size in sizes {
-            webhook.publish("x".repeat(*size));
+        let disk: Arc<dyn Disk> = Arc::new(disk.clone());
+        let receiver = Some(("https://receiver.test/".to_owned(), web));
+        (Webhook::start(receiver, &disk, Path::new("/events")).unwrap(), arrivals)
+    }
+
+    async fn publish(webhook: &Webhook, events: &[&str]) {
+        webhook.publish(events.iter().map(ToString::to_string).collect()).await.unwrap();
+    }
+
+    async fn expect(arrivals: &mut mpsc::Receiver<Vec<u8>>, events: &[&str]) {
+        for event in events {
+            assert_eq!(arrivals.recv().await.unwrap(), event.as_bytes());
         }
-        drop(webhook);
-        let mut found = Vec::new();
-        while let Some(body) = arrivals.recv().await {
-            found.push(body.len());
-        }
-        found
     }
 
     #[tokio::test(start_paused = true)]
     async fn events_outlast_an_outage_in_order() {
-        assert_eq!(delivered([0, 401, 404, 429, 500, 503].repeat(100), &[1, 2, 3]).await, [1, 2, 3]);
+        let (webhook, mut arrivals) = start(&SimDisk::new(1), [0, 401, 404, 429, 500, 503].repeat(100));
+        publish(&webhook, &["1", "2"]).await;
+        publish(&webhook, &["3"]).await;
+        expect(&mut arrivals, &["1", "2", "3"]).await;
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_rejected_event_does_not_hold_up_the_others() {
-        assert_eq!(delivered(vec![400; EVENT_REJECTION_COUNT_MAX], &[1, 2]).await, [2]);
+        let (webhook, mut arrivals) = start(&SimDisk::new(1), vec![400; EVENT_REJECTION_COUNT_MAX]);
+        publish(&webhook, &["1", "2"]).await;
+        expect(&mut arrivals, &["2"]).await;
     }
 
     #[tokio::test(start_paused = true)]
-    async fn waiting_events_are_bounded_in_size() {
-        let most = EVENT_QUEUE_SIZE_MAX - 1;
-        assert_eq!(delivered(vec![0], &[most, 2, 1]).await, [most, 1]);
+    async fn waiting_events_outlast_a_power_cut() {
+        let disk = SimDisk::new(1);
+        let (webhook, _arrivals) = start(&disk, vec![0; 1000]);
+        publish(&webhook, &["1"]).await;
+        publish(&webhook, &["2"]).await;
+        webhook.stop();
+        let (webhook, mut arrivals) = start(&disk.after_crash(&env::Random::seeded(1)), Vec::new());
+        publish(&webhook, &["3"]).await;
+        expect(&mut arrivals, &["1", "2", "3"]).await;
     }
 }
