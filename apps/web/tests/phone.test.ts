@@ -197,3 +197,17 @@ test('a tap in the trash selects, and restores nothing', async () => {
   await page.getByRole('button', { name: 'Restore', exact: true }).tap();
   await page.getByText('“old.txt” restored.').waitFor();
 });
+
+test('Back closes the sheet of versions, and stays in the folder', async () => {
+  const { api, home } = await cluster.addPerson('ann');
+  await home.write('/Work/plan.txt', 'one');
+  await openInstalled(page, api);
+  await page.getByRole('link', { name: 'Work' }).tap();
+  await row('plan.txt').getByRole('button', { name: 'More' }).tap();
+  await page.getByRole('menuitem', { name: 'Versions' }).tap();
+  await page.getByRole('list', { name: 'Versions' }).waitFor();
+  await page.evaluate(() => history.back());
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await row('plan.txt').waitFor();
+  expect(new URL(page.url()).pathname).toBe('/files/Work');
+});
