@@ -235,3 +235,9 @@ test('a preview steps through the results, and closes to them', async () => {
   await page.keyboard.press('Escape');
   await page.waitForURL('/recent');
 });
+
+test('a search without results says that new scans take a while', async () => {
+  await visit('/search?q=quetzalcoatl');
+  await page.getByRole('heading', { name: 'No results' }).waitFor();
+  await page.getByText('above all scans, can take a while').waitFor();
+});

@@ -94,6 +94,7 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
       {isEmpty && (
         <Empty icon={<SearchX />} title={t('No results')}>
           {hasFilter(terms) ? t('Try other words or fewer filters.') : t('Try other words.')}
+          <p>{t('New files, above all scans, can take a while to be found.')}</p>
         </Empty>
       )}
       <ul className="hits" aria-label={t('Search results')} aria-busy={matches.isPlaceholderData}>

@@ -8,6 +8,8 @@ export default {
   'The first {results}': 'Die ersten {results}',
   'Still indexing: {percent}%': 'Indexierung läuft: {percent} %',
   'Try other words.': 'Versuche es mit anderen Suchbegriffen.',
+  'New files, above all scans, can take a while to be found.':
+    'Bis neue Dateien gefunden werden, kann es dauern, vor allem bei Scans.',
   'Try other words or fewer filters.': 'Versuche es mit anderen Suchbegriffen oder weniger Filtern.',
   'Nothing has all the words': 'Keine Datei enthält alle Suchbegriffe',
   'With only some of the words': 'Mit einem Teil der Suchbegriffe',
