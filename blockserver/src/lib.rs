@@ -45,6 +45,7 @@ mod stripes;
 mod task;
 mod throttle;
 mod transfer;
+mod unfinished;
 mod verify;
 mod write_times;
 

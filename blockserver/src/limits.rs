@@ -13,6 +13,11 @@ pub const SHARD_HEDGE_MIN: Duration = Duration::from_millis(20);
 /// Maximum delay before a shard read is hedged.
 pub const SHARD_HEDGE_AFTER: Duration = Duration::from_millis(150);
 
+/// How long a sender's chunks go uncounted after the answer that no quota applies. A new quota takes this long to bound them.
+pub const UPLOAD_ROOM_TIME: Duration = Duration::from_secs(10);
+/// Senders whose room a node remembers. Beyond that it forgets all, and the next chunk of each waits for its count.
+pub const UPLOAD_ROOM_COUNT_MAX: usize = 16_384;
+
 /// Number of bytes that compaction writes between checks for foreground load.
 pub const COMPACT_STEP_SIZE: u64 = 4 * MIB as u64;
 

@@ -8,6 +8,7 @@ use net::{Reply, Request};
 use proto::cluster::FilledSlot;
 use proto::index::{Amendment, ChunkList, KnownChunk, Registration, SentChunk};
 use proto::keys::Keys;
+use proto::quotas::CountChunk;
 use proto::replication::Copies;
 use proto::seal::Receipt;
 use types::{ChunkId, ChunkKey, Epoch, GcEpoch, Generation, NodeId, Possession, Result, Scope};
@@ -22,6 +23,8 @@ pub trait ClusterLinks: Send + Sync + 'static {
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>>;
     /// Pins a chunk whose bytes have arrived, if this region has it already.
     async fn pin_arrived(&self, chunk: SentChunk) -> Result<Option<Receipt>>;
+    /// Counts a chunk as uncommitted, and returns how many bytes may follow it; `None` without a quota.
+    async fn count_chunk(&self, question: &CountChunk) -> Result<Option<u64>>;
     /// Replaces a generation's shards with durable ones of the current profile. False if the chunk has changed.
     async fn recode(&self, from: Generation, to: Registration) -> Result<bool>;
     /// Pins chunks, and returns the receipts of those that are stored in this many regions.

@@ -12,7 +12,7 @@ use chunk::erasure::{CodeId, Stripe, shard_size};
 use chunk::manifest::{node_id, parse_node};
 use chunk::sealed::{SealKey, fingerprint, seal};
 use env::mutant::Mutant;
-use futures::future::try_join;
+use futures::future::try_join3;
 use net::Caller;
 use proto::block::{ChunkKind, ChunkStored, Layout, PutChunk, PutHashed, ShardKey, ShardMeta};
 use proto::index::{Locator, Registration, SentMark, Sizes, StoredChunk};
@@ -113,6 +113,7 @@ impl Blockserver {
         if map.regions.all.get(&region).is_some_and(|region| region.is_evacuating) {
             return Err(Error::stale_epoch("this region is being evacuated: refresh the map"));
         }
+        let counted = self.admit_upload(caller, &request, &body).await?;
         // Nobody pins a manifest node, and a front end pins nothing.
         let (kind, may_pin) = (request.kind, request.kind == ChunkKind::Data && !caller.is_in_process);
         let sender = access::sender(caller.who()).filter(|_| may_pin);
@@ -124,7 +125,7 @@ impl Blockserver {
                 Copies::Two => self.export(&map, request, body).await.map(Some),
             }
         };
-        let (mut receipt, second) = try_join(self.store_unless_known(incoming), export).await?;
+        let (mut receipt, second, ()) = try_join3(self.store_unless_known(incoming), export, counted).await?;
         assert_eq!(receipt.size, content_size, "a chunk's bytes determine its size");
         // A receipt is no newer than those of the second copy and of a node's children, so a commit that needs newer ones
         // renews them all (I-GC).

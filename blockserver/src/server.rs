@@ -68,6 +68,7 @@ pub struct Blockserver {
     /// Each with the mark of its first sender.
     pub(crate) writes: SingleFlight<Option<SentMark>>,
     pub(crate) write_times: Mutex<crate::write_times::WriteTimes>,
+    pub(crate) upload_rooms: crate::unfinished::UploadRooms,
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
     pub(crate) reads_in_flight: SharedReads,
     pub(crate) recent: RecentChunks,
@@ -129,6 +130,7 @@ impl Blockserver {
             regional: Mutex::default(),
             writes: SingleFlight::default(),
             write_times: Mutex::default(),
+            upload_rooms: Default::default(),
             imports: SingleFlight::default(),
             reads_in_flight: SharedReads::default(),
             recent: RecentChunks::default(),

@@ -53,6 +53,7 @@ mod restore;
 mod sealed;
 mod strays;
 mod transfer;
+mod unfinished;
 
 const SCOPE: Scope = Scope::FIRST;
 const SECRET: ClusterSecret = ClusterSecret::first([5; 32]);
@@ -284,7 +285,7 @@ fn invalid_requests_are_refused() {
                 server
                     .put_chunk(
                         &caller(who),
-                        PutChunk { scope: SCOPE, id, kind, receipts },
+                        PutChunk { scope: SCOPE, id, kind, receipts, namespace: None },
                         bytes,
                         Copies::Two,
                     )
@@ -340,7 +341,8 @@ fn a_manifest_node_vouches_for_what_it_lists() {
         let count = chunk::manifest::parse_node(&node).unwrap().entries.len();
         let children = receipts[..count].to_vec();
         let put = |receipts| {
-            let request = PutChunk { scope: SCOPE, id, kind: ChunkKind::ManifestNode, receipts };
+            let request =
+                PutChunk { scope: SCOPE, id, kind: ChunkKind::ManifestNode, receipts, namespace: None };
             let (server, node) = (bench.server(1), node.clone());
             async move { server.put_chunk(&caller(alice()), request, node, Copies::Two).await }
         };
@@ -372,7 +374,7 @@ fn only_its_own_process_is_believed_or_served_from_the_cache() {
         let (bench, bytes) = (Bench::new(), noise(1, 1000));
         let (server, remote) = (bench.server(1), caller(alice()));
         let (id, copies) = (chunk::chunk_id(&bytes), Copies::Two);
-        let put = PutChunk { scope: SCOPE, id, kind: ChunkKind::Data, receipts: Vec::new() };
+        let put = PutChunk { scope: SCOPE, id, kind: ChunkKind::Data, receipts: Vec::new(), namespace: None };
         let request = PutHashed { put, possession: types::Possession([0; 16]), copies };
         let error = server.put_hashed(&remote, request.clone(), noise(2, 1000)).await.unwrap_err();
         assert!(error.message().contains("send them again"), "{error}");

@@ -88,7 +88,7 @@ impl Blockserver {
         request: PatchChunk,
         patch: Bytes,
     ) -> Result<ChunkStored> {
-        let PatchChunk { scope, id, kind, is_local, bases, block_size, receipts } = request;
+        let PatchChunk { scope, id, kind, is_local, bases, block_size, receipts, namespace } = request;
         authorize(caller.who(), Action::StoreChunks(scope))?;
         if bases.len() > PATCH_BASE_COUNT_MAX || bases.iter().any(|base| base.ticket.scope != scope) {
             return Err(Error::invalid(format!(
@@ -108,7 +108,7 @@ impl Blockserver {
                 self.complete_receipts(scope, entries, copies).await?
             }
         };
-        self.put_chunk(caller, PutChunk { scope, id, kind, receipts }, body, copies).await
+        self.put_chunk(caller, PutChunk { scope, id, kind, receipts, namespace }, body, copies).await
     }
 
     /// Pins the chunks that have no receipt. The caller's right to read them replaces its proof of

@@ -191,7 +191,7 @@ impl Blocks {
         copies: Copies,
     ) -> Result<Receipt> {
         let ChunkKey { id, scope } = chunk;
-        self.put(PutChunk { scope, id, kind, receipts }, bytes, copies, None).await
+        self.put(PutChunk { scope, id, kind, receipts, namespace: None }, bytes, copies, None).await
     }
 
     /// `possession` says that the caller has just computed it and the id from these bytes.

@@ -88,12 +88,12 @@ impl Bucket {
         Self { is_for_others: true, ..self }
     }
 
-    /// A handle that opens, lists and commits through another view with the same rights. Chunks still travel through
-    /// this one, within its limits.
+    /// A handle that opens, lists, uploads and commits through another view with the same rights. Chunks are still read
+    /// through this one, and uploads stay within its limits.
     pub fn through(&self, cluster: Arc<Cluster>) -> Self {
         let namespace = Arc::new(Namespace::of(cluster.clone(), self.namespace.id()));
-        let (blocks, uploader) = (self.blocks.clone(), self.uploader.clone());
-        Self { cluster, blocks, namespace, uploader, is_for_others: self.is_for_others }
+        let uploader = Arc::new(self.uploader.sending_through(Arc::new(Blocks::new(cluster.clone()))));
+        Self { cluster, blocks: self.blocks.clone(), namespace, uploader, is_for_others: self.is_for_others }
     }
 
     /// Checks that the bucket exists before any data is uploaded.

@@ -78,7 +78,7 @@ pub struct Uploader {
     blocks: Arc<Blocks>,
     window: Arc<Semaphore>,
     open_files: Arc<Semaphore>,
-    quota: QuotaAccount,
+    quota: Arc<QuotaAccount>,
     progress: Arc<Progress>,
 }
 
@@ -92,7 +92,7 @@ impl Uploader {
     ) -> Self {
         let window = Arc::new(Semaphore::new(UPLOAD_WINDOW_SIZE));
         let open_files = Arc::new(Semaphore::new(SOURCE_FILE_COUNT_MAX));
-        Self { cluster, namespace, blocks, window, open_files, quota: QuotaAccount::default(), progress }
+        Self { cluster, namespace, blocks, window, open_files, quota: Arc::default(), progress }
     }
 
     /// An uploader for another namespace that shares this one's resources.
@@ -103,7 +103,20 @@ impl Uploader {
             blocks: self.blocks.clone(),
             window: self.window.clone(),
             open_files: self.open_files.clone(),
-            quota: QuotaAccount::default(),
+            quota: Arc::default(),
+            progress: self.progress.clone(),
+        }
+    }
+
+    /// The same uploader, but its chunks travel in another caller's name.
+    pub(crate) fn sending_through(&self, blocks: Arc<Blocks>) -> Self {
+        Self {
+            cluster: self.cluster.clone(),
+            namespace: self.namespace.clone(),
+            blocks,
+            window: self.window.clone(),
+            open_files: self.open_files.clone(),
+            quota: self.quota.clone(),
             progress: self.progress.clone(),
         }
     }

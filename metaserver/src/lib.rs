@@ -36,6 +36,7 @@ mod readers;
 mod round_trips;
 mod server;
 mod sessions;
+mod uncommitted;
 
 pub use encoded_map::EncodedMap;
 pub use growth::{are_too_large, is_short_of_partitions, is_short_of_slots};

@@ -392,6 +392,18 @@ pub const KEPT_REPLY_OVERHEAD: usize = KIB;
 pub const HOLD_RELAY_TRY_COUNT_MAX: u32 = 5;
 /// Time for another partition to read all its namespaces, or all versions of a slot.
 pub const SURVEY_TIMEOUT: Duration = Duration::from_secs(60);
+/// One sender's uncommitted chunks may take this many quotas: replacing all files must work after a failed attempt.
+pub const UNCOMMITTED_QUOTA_COUNT: u64 = 2;
+/// They may take this much more, so that some uploads that fail on a small quota do not stop the next.
+pub const UNCOMMITTED_ALLOWANCE: u64 = 64 * MIB as u64;
+/// How long a chunk counts without a commit. The collector takes a few times as long by default.
+pub const UNCOMMITTED_MS: u64 = DAY_MS;
+/// How often older chunks are taken off the count.
+pub const UNCOMMITTED_SWEEP_MS: u64 = 600_000;
+/// The least that a chunk counts, for its rows and records.
+pub const UNCOMMITTED_CHUNK_SIZE_MIN: u64 = 4096;
+/// One sender's uncommitted chunks under one quota: terabytes of large files, and 400 MB of the leader's memory.
+pub const UNCOMMITTED_CHUNK_COUNT_MAX: usize = 1 << 22;
 /// A person's history may take this many quotas: replacing all files once must not stop their work.
 pub const HISTORY_QUOTA_COUNT: u64 = 2;
 /// The least bound on a person's history. Less fills no disk.

@@ -104,6 +104,7 @@ mod tenure;
 mod ties;
 mod traffic;
 mod typing;
+mod uncommitted;
 mod upkeep;
 mod usage;
 mod verify;

@@ -17,6 +17,10 @@ pub struct FakeClusterState {
     pub complete: Mutex<Vec<FilledSlot>>,
     /// Number of requests for the displaced shards.
     pub flagged_listings: AtomicUsize,
+    /// The bytes that senders may still upload; `None` without a quota.
+    pub room: Mutex<Option<u64>>,
+    /// For whom each chunk was counted.
+    pub counted: Mutex<Vec<proto::quotas::QuotaHolder>>,
     /// A hook that tampers with responses.
     pub tamper: Mutex<Option<Tamper>>,
 }
@@ -62,6 +66,18 @@ impl ClusterLinks for FakeLinks {
         };
         let stored = known.filter(is_pinned).map(|known| known.stored);
         Ok(stored.map(|stored| SECRET.receipt(&chunk, stored.generation, GcEpoch(2), stored.sizes.content)))
+    }
+
+    async fn count_chunk(&self, question: &proto::quotas::CountChunk) -> Result<Option<u64>> {
+        if question.holder == proto::quotas::QuotaHolder::Folder(types::NamespaceId(0)) {
+            return Err(Error::not_found("no such namespace"));
+        }
+        self.0.counted.lock().unwrap().push(question.holder.clone());
+        let mut room = self.0.room.lock().unwrap();
+        if let Some(left) = room.as_mut() {
+            *left = left.checked_sub(question.chunk.size.into()).ok_or_else(|| Error::conflict("no room"))?;
+        }
+        Ok(*room)
     }
 
     async fn recode(&self, from: types::Generation, to: Registration) -> Result<bool> {
@@ -188,8 +204,13 @@ impl Bench {
     }
 
     pub async fn put(&self, node: u64, bytes: &Bytes) -> Result<Receipt> {
-        let request =
-            PutChunk { scope: SCOPE, id: chunk::chunk_id(bytes), kind: ChunkKind::Data, receipts: vec![] };
+        let request = PutChunk {
+            scope: SCOPE,
+            id: chunk::chunk_id(bytes),
+            kind: ChunkKind::Data,
+            receipts: vec![],
+            namespace: None,
+        };
         let stored = self
             .server(node)
             .put_chunk(&caller(alice()), request, bytes.clone(), proto::replication::Copies::Two)

@@ -19,7 +19,16 @@ async fn send<Q: Call>(bench: &Bench, request: &Q, body: Bytes) -> Result<(Q::An
 }
 
 fn patch_of(id: ChunkId, kind: ChunkKind, base: TicketedChunk, receipts: Vec<Option<Receipt>>) -> PatchChunk {
-    PatchChunk { scope: SCOPE, id, kind, is_local: false, bases: vec![base], block_size: BLOCK, receipts }
+    PatchChunk {
+        scope: SCOPE,
+        id,
+        kind,
+        is_local: false,
+        bases: vec![base],
+        block_size: BLOCK,
+        receipts,
+        namespace: None,
+    }
 }
 
 /// The id and bytes of the leaf that lists these chunks.
@@ -94,9 +103,13 @@ fn a_node_inherits_only_what_its_base_lists() {
             receipts.push(bench.put(1, bytes).await.unwrap());
         }
         let (old, old_bytes) = leaf(&[&kept]);
-        send(&bench, &PutChunk { scope: SCOPE, id: old, kind, receipts: vec![receipts[0]] }, old_bytes)
-            .await
-            .unwrap();
+        send(
+            &bench,
+            &PutChunk { scope: SCOPE, id: old, kind, receipts: vec![receipts[0]], namespace: None },
+            old_bytes,
+        )
+        .await
+        .unwrap();
         let (old, fake_node) = (ticketed(&bench, ALICE, old), leaf(&[&secret]).1);
         bench.put(1, &fake_node).await.unwrap();
         let fake_node = ticketed(&bench, ALICE, chunk::chunk_id(&fake_node));

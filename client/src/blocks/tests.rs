@@ -43,7 +43,13 @@ fn send(failures: usize, lasts: fn(Duration) -> Duration) -> (bool, Duration) {
         let (map, _) = watch::channel(Arc::new(crate::testing::status(6).map));
         let blocks = Blocks::new(Arc::new(Cluster::new(Env::simulated(1), link, endpoints, map, DEADLINE)));
         let (id, started) = (ChunkId([1; 32]), env::time::now());
-        let put = PutChunk { scope: Scope::FIRST, id, kind: ChunkKind::Data, receipts: Vec::new() };
+        let put = PutChunk {
+            scope: Scope::FIRST,
+            id,
+            kind: ChunkKind::Data,
+            receipts: Vec::new(),
+            namespace: None,
+        };
         let sent = blocks.call_holders(&id, Request::of(&put, Bytes::new()), |_, _| Ok(())).await;
         (sent.is_ok(), started.elapsed())
     })

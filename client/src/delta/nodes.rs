@@ -66,10 +66,8 @@ impl ManifestWriter<'_> {
             }
         }
         let (scope, receipts) = (self.sender.chunks.scope, self.receipts_of(ids).await?);
-        self.sender
-            .chunks
-            .put(PutChunk { scope, id, kind: ChunkKind::ManifestNode, receipts }, bytes, None)
-            .await
+        let (kind, namespace) = (ChunkKind::ManifestNode, Some(self.sender.chunks.namespace));
+        self.sender.chunks.put(PutChunk { scope, id, kind, receipts, namespace }, bytes, None).await
     }
 
     /// Describes a leaf in terms of the previous leaves that list its unchanged chunks, if there are only a

@@ -100,7 +100,8 @@ impl PatchSender {
         self.context.upload_throttle.take(bytes.len()).await;
         let bases = try_join_all(bases.into_iter().map(|base| previous.ticketed(base))).await?;
         let (scope, is_local) = (self.chunks.scope, self.chunks.copies == Copies::One);
-        let question = PatchChunk { scope, id, kind, is_local, bases, block_size, receipts };
+        let namespace = Some(self.chunks.namespace);
+        let question = PatchChunk { scope, id, kind, is_local, bases, block_size, receipts, namespace };
         Ok(self.context.blocks.ask_holders(id, &question, bytes).await?.0.receipt)
     }
 }

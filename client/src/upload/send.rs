@@ -8,7 +8,7 @@ use futures::future::{BoxFuture, FutureExt};
 use proto::block::PutChunk;
 use proto::replication::Copies;
 use proto::seal::Receipt;
-use types::{ChunkKey, Possession, Result, Scope};
+use types::{ChunkKey, NamespaceId, Possession, Result, Scope};
 
 use super::announce::Announcer;
 use super::store::{StorePlan, StoreStep};
@@ -22,6 +22,7 @@ use crate::throttle::Throttle;
 #[derive(Clone, Debug)]
 pub(crate) struct ChunkSender {
     pub blocks: Arc<Blocks>,
+    pub namespace: NamespaceId,
     pub scope: Scope,
     pub copies: Copies,
     pub throttle: Option<Arc<Throttle>>,
@@ -43,7 +44,8 @@ impl ChunkSender {
     ) -> Result<Self> {
         let copies = blocks.policies.copies(cluster, namespace.id());
         let (scope, copies) = futures::future::join(namespace.scope(), copies).await;
-        Ok(Self { blocks, scope: scope?, copies, throttle: None, announcer: None, readable: None })
+        let (namespace, scope) = (namespace.id(), scope?);
+        Ok(Self { blocks, namespace, scope, copies, throttle: None, announcer: None, readable: None })
     }
 
     /// Stores a chunk or node, unless the caller has lately sent it, can read it, or is sending it in another upload.
@@ -64,12 +66,9 @@ impl ChunkSender {
                     {
                         return Ok(receipt);
                     }
-                    self.put(
-                        PutChunk { scope: self.scope, id: chunk.id, kind, receipts },
-                        bytes,
-                        Some(possession),
-                    )
-                    .await
+                    let (scope, namespace) = (self.scope, Some(self.namespace));
+                    let put = PutChunk { scope, id: chunk.id, kind, receipts, namespace };
+                    self.put(put, bytes, Some(possession)).await
                 }
             }
         };

@@ -91,8 +91,8 @@ pub use people::{
     account, allotted, allotted_to, are_members, collect_links, device, due_hooks, find_groups, find_people,
     find_subject, find_subscribers, find_tenant, grants, is_manager, link, link_terms, list_access,
     list_accounts, list_audit_events, list_devices, list_groups, list_hooks, list_link_uses, list_links,
-    list_members, list_reach, marks, membership_dates, memberships, push_subscription, quota_lease,
-    remaining_quota, shared_link, standing,
+    list_members, list_reach, marks, membership_dates, memberships, own_quota, push_subscription,
+    quota_lease, remaining_quota, shared_link, standing,
 };
 pub use people::{
     Erased, Hindsight, Trees, account_scopes, count_audit_events, erased, erasure_steps, fetch_audit_chain,

@@ -122,7 +122,7 @@ duties! {
         HasMovedAway
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
-        FetchKnown ListWaitingApps
+        FetchKnown ListWaitingApps CountChunk
         ListPeople ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
         ListImported FetchAcme InspectObjects TranslateVersions FetchKeyAlias ConfirmAccess ListRoutes FindLost;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use types::limits::{CHUNK_SIZE_MAX, SEALED_SIZE_MAX, SHARD_COUNT_MAX};
-use types::{ChunkId, ChunkKey, DiskId, Error, Generation, KeyId, PgId, Profile, Result, Scope};
+use types::{ChunkId, ChunkKey, DiskId, Error, Generation, KeyId, NamespaceId, PgId, Profile, Result, Scope};
 
 use crate::seal::{Receipt, Ticket};
 
@@ -29,6 +29,8 @@ pub struct PutChunk {
     pub kind: ChunkKind,
     /// For a manifest node: the receipts of its entries, in order. Otherwise empty.
     pub receipts: Vec<Receipt>,
+    /// Where it is to be committed, which decides whose quota bounds it until then. `None` for the sender's own.
+    pub namespace: Option<NamespaceId>,
 }
 
 /// Like [`PutChunk`], from a front end that has just hashed the body. Only the node of its own process believes it

@@ -434,6 +434,7 @@ calls! {
     HasMovedAway = 540, META => forwards::HasMovedAway => bool;
     FetchUse = 550, META => quotas::FetchUse => Vec<quotas::AccountUse>;
     ListConflicts = 551, META => namespace::ListConflicts => Vec<crate::conflicts::OpenConflict>;
+    CountChunk = 553, META => quotas::CountChunk => Option<u64>;
 
     FetchKnown = 555, META => crate::known::FetchKnown => crate::known::KnownFolders;
     NoteKnown = 556, META => crate::known::NoteKnown => ();

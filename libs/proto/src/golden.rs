@@ -234,7 +234,13 @@ fn messages_are_frozen() {
     let lines = [
         hex(
             "put_chunk",
-            &PutChunk { scope: SCOPE, id: CHUNK, kind: ChunkKind::ManifestNode, receipts: vec![] },
+            &PutChunk {
+                scope: SCOPE,
+                id: CHUNK,
+                kind: ChunkKind::ManifestNode,
+                receipts: vec![],
+                namespace: Some(NamespaceId(2)),
+            },
         ),
         hex("put_shard", &PutShard { disk: DiskId(3), key, meta, crc: 0xdead }),
         hex("get_shard", &get_shard),
@@ -261,7 +267,7 @@ fn messages_are_frozen() {
         line("set_level", &Logged::set_level(FeatureLevel(2))),
     ];
     expect![[r#"
-        put_chunk 01000120(chunk)0100
+        put_chunk 01000120(chunk)01000102
         put_shard 01000320(chunk)01ac020400040209080106adbd03
         get_shard 01000320(chunk)01010100010405
         list_dir 0100010107000001010102016e0a

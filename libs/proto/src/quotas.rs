@@ -2,7 +2,10 @@
 //! account owns data (decision 0029).
 
 use serde::{Deserialize, Serialize};
-use types::{Login, NamespaceId, PartitionId, Slot};
+use types::{ChunkId, Identity, Login, NamespaceId, PartitionId, Slot};
+
+use crate::accounts::login_slot;
+use crate::session_token::Represented;
 
 /// Error message for an exhausted quota lease. The command has no effect and its response is not cached; the
 /// proposer extends the lease and retries.
@@ -91,4 +94,48 @@ pub struct AccountUse {
     pub bytes: u64,
     /// Its quota, if it has one and the account is in this partition.
     pub quota: Option<u64>,
+}
+
+/// What may have a quota.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum QuotaHolder {
+    /// An account, for all that it owns.
+    Account(Login),
+    /// A namespace.
+    Folder(NamespaceId),
+}
+
+impl QuotaHolder {
+    /// The slot that keeps its quota.
+    pub fn slot(&self) -> Slot {
+        match self {
+            Self::Account(login) => login_slot(login),
+            Self::Folder(id) => id.slot(),
+        }
+    }
+}
+
+/// A chunk that has arrived at a blockserver.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UploadedChunk {
+    /// The hash of its bytes.
+    pub id: ChunkId,
+    /// The number of those.
+    pub size: u32,
+    /// For a manifest node, its entries.
+    pub children: Vec<ChunkId>,
+}
+
+/// Counts a chunk as uncommitted, and answers how many bytes may follow it; `None` without a quota. `NoRoom` if its sender
+/// has too many such chunks (decision 0090). Blockservers only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CountChunk {
+    /// The sender's account, or a namespace that they may add to. For that, its owner's quota applies too.
+    pub holder: QuotaHolder,
+    /// The blockserver's caller.
+    pub sender: Identity,
+    /// Its session, or whom it has admitted.
+    pub represented: Option<Represented>,
+    /// What it has sent.
+    pub chunk: UploadedChunk,
 }

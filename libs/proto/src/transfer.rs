@@ -56,6 +56,8 @@ pub struct PatchChunk {
     /// For a manifest node, one per entry. `None` has the server pin a data chunk that a base lists; `NotFound` if it is
     /// no longer stored.
     pub receipts: Vec<Option<Receipt>>,
+    /// Where the new chunk is to be committed.
+    pub namespace: Option<types::NamespaceId>,
 }
 
 /// Reads a chunk that other devices are likely to read too, so the node keeps it in memory for a while.

@@ -53,6 +53,7 @@ reasons! {
     quota_short(free_size, needed_size);
     history_full();
     metadata_full();
+    too_much_unfinished();
     too_many_at_once();
     upload_folder_gone();
     no_preview(why);

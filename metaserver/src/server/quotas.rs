@@ -26,6 +26,7 @@ use super::core::Metaserver;
 use super::history::Histories;
 use super::idle_uploads::{IdleUploads, ends_upload};
 use super::served::served;
+use super::uncommitted::UploadCounter;
 use crate::limits::{LEASE_TRANSFER_COUNT_MAX, LEASE_TRANSFER_WAIT_MAX, QUOTA_LEASE_TRY_COUNT_MAX};
 use crate::metadata_growth::MetadataGrowth;
 
@@ -35,13 +36,16 @@ pub(super) struct Quotas {
     server: Arc<Metaserver>,
     /// The bound on what no quota counts.
     pub histories: Arc<Histories>,
+    /// The bound on what no quota counts yet.
+    pub uploads: UploadCounter,
     /// Serializes the transfers of each account's quota.
     lease_transfers: [tokio::sync::Mutex<()>; LEASE_TRANSFER_COUNT_MAX],
 }
 
 impl Quotas {
     pub(super) fn new(server: Arc<Metaserver>, histories: Arc<Histories>) -> Self {
-        Self { server, histories, lease_transfers: Default::default() }
+        let uploads = UploadCounter::new(server.clone());
+        Self { server, histories, uploads, lease_transfers: Default::default() }
     }
 
     /// Proposes a command that adds `more` bytes for `owner`, extending the slot's quota lease if needed.

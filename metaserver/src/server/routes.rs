@@ -54,6 +54,7 @@ fn base_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.base.quotas.return_quota(caller, request).boxed())
         .on(|s, caller, request| s.base.quotas.fetch_quota(caller, request).boxed())
         .on(|s, caller, request| s.base.quotas.fetch_use(caller, request).boxed())
+        .on(|s, caller, request| s.base.quotas.uploads.count_chunk(caller, request).boxed())
         .on_request(Method::Raft, |s, caller, request| s.base.replicas.handle_raft(caller, request).boxed())
 }
 

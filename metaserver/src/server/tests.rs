@@ -41,6 +41,7 @@ mod sharing;
 mod slots;
 mod spread;
 mod streaming;
+mod uncommitted;
 mod upkeep;
 mod window;
 mod world;

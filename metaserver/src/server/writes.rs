@@ -37,6 +37,7 @@ use super::quotas::Quotas;
 use super::restore;
 use super::revocations::Revoker;
 use super::served::served;
+use super::uncommitted::PlannedSettlements;
 use super::view;
 use super::{accessors, lapsed_locks, seen, typing};
 use crate::bursts::Act;
@@ -48,6 +49,7 @@ struct Prepared {
     /// The caller may only add files.
     is_deposit: bool,
     observed: Observed,
+    settlements: PlannedSettlements,
 }
 
 /// Turns a batch of operations into a command.
@@ -84,7 +86,8 @@ impl Writer {
 
     async fn write(&self, caller: &Caller, write: WriteNamespace, seen: Option<Seen>) -> Result<Written> {
         tracing::trace!(target: "commit", "received");
-        let Prepared { write, owner, is_deposit, observed } = self.prepare(caller, write, seen).await?;
+        let Prepared { write, owner, is_deposit, observed, settlements } =
+            self.prepare(caller, write, seen).await?;
         let is_judged = names_past_or_place(&write);
         let (namespace, more, shares) = (write.namespace, added_bytes(&write.ops), are_shares(&write));
         let author = author(caller);
@@ -95,6 +98,7 @@ impl Writer {
         let command = of_caller(caller, command, is_judged, seen);
         let written: Written =
             self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?;
+        self.quotas.uploads.settle(&owner, settlements, &written);
         self.alarms.observe(caller, observed, &written);
         self.finish(namespace, &written, shares).await?;
         tracing::trace!(target: "commit", "answered");
@@ -120,7 +124,7 @@ impl Writer {
             }
             owners.insert(prepared.owner);
             writes.push(prepared.write);
-            observed.push(prepared.observed);
+            observed.push((prepared.observed, prepared.settlements));
         }
         let owner = owners.pop_first().filter(|_| owners.is_empty()).ok_or_else(apart)?;
         let more = writes.iter().map(|write| added_bytes(&write.ops)).fold(0, u64::saturating_add);
@@ -129,10 +133,10 @@ impl Writer {
         let command = NamespaceCommand::WriteTogether { author: author(caller), writes };
         let command = of_caller(caller, command, is_judged, None);
         let written: Vec<Written> = self.quotas.propose_with_quota(slot, &owner, more, command).await?;
-        observed
-            .into_iter()
-            .zip(&written)
-            .for_each(|(observed, written)| self.alarms.observe(caller, observed, written));
+        for ((observed, settlements), written) in observed.into_iter().zip(&written) {
+            self.quotas.uploads.settle(&owner, settlements, written);
+            self.alarms.observe(caller, observed, written);
+        }
         for ((namespace, shares), written) in parts.into_iter().zip(&written) {
             self.finish(namespace, written, shares).await?;
         }
@@ -223,7 +227,8 @@ impl Writer {
         let acts = Vec::from_iter(write.ops.iter().filter(|_| caller.pass.is_some()).map(Act::of));
         let write = self.prepare_permitted(&group, &head, write).await?;
         let observed = Observed { namespace: write.namespace, time: self.server.env.clock.wall(), acts };
-        Ok(Prepared { write, owner: head.owner, is_deposit, observed })
+        let settlements = PlannedSettlements::of(&write);
+        Ok(Prepared { write, owner: head.owner, is_deposit, observed, settlements })
     }
 
     /// Checks a write's content, and encrypts what is inline.

@@ -18,6 +18,7 @@ use proto::index::{
 };
 use proto::keys::{FetchKeys, Keys};
 use proto::map::ROOT;
+use proto::quotas::CountChunk;
 use proto::replication::{Copies, PinLocal};
 use proto::seal::{Receipt, Ticket};
 use tracing::{info, warn};
@@ -340,6 +341,10 @@ impl blockserver::ClusterLinks for BlockLinks {
             self.batcher(self.partition(&chunk.0.id)?).arrivals.call(chunk, size_of::<SentChunk>()).await
         };
         self.cluster.ask_index(attempt).await
+    }
+
+    async fn count_chunk(&self, question: &CountChunk) -> Result<Option<u64>> {
+        self.cluster.ask(question.holder.slot(), question).await.map_err(mask_node_rejection)
     }
 
     async fn recode(&self, from: Generation, to: Registration) -> Result<bool> {

@@ -30,6 +30,8 @@ export const REASONS: Record<ReasonId, Words> = {
     'Old versions and the trash have reached their limit. Delete some forever, and ask an administrator to release them or to raise the storage limit.',
   metadata_full:
     'There are too many files, folders, versions and comments for the storage limit. Delete some forever, and ask an administrator to release them or to raise the limit.',
+  too_much_unfinished:
+    'Too many uploads were begun and not finished. Try again tomorrow, or ask an administrator to raise the storage limit.',
   too_many_at_once: 'The storage limit does not allow so many changes at once. Choose fewer items.',
   upload_folder_gone: 'Its folder is gone. Add it to another one.',
   no_preview: 'There is no preview of this file: {why}',

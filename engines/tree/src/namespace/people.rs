@@ -55,7 +55,7 @@ use super::sharing;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
 pub(super) use access::{copy_access, keep_access, move_reach};
-pub use access::{grants, list_access, list_reach, quota, remaining_quota};
+pub use access::{grants, list_access, list_reach, own_quota, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
 pub use audit::{
     append_audit_event, count_audit_events, deliver_audit_event, fetch_audit_chain, has_audit_surplus,

@@ -14,7 +14,16 @@ fn transfer_requests_are_frozen() {
         hex("sign", &SignChunk { chunk, block_size }),
         hex(
             "patch",
-            &PatchChunk { scope: SCOPE, id: CHUNK, kind, is_local: true, bases, block_size, receipts },
+            &PatchChunk {
+                scope: SCOPE,
+                id: CHUNK,
+                kind,
+                is_local: true,
+                bases,
+                block_size,
+                receipts,
+                namespace: None,
+            },
         ),
         hex("delta", &GetDelta { chunk, kind, block_size: Some(block_size) }),
         hex("tickets", &IssueTickets { node: chunk, first: 6, count: 7 }),
@@ -24,7 +33,7 @@ fn transfer_requests_are_frozen() {
     expect![[r#"
         open 01000200010405
         sign 010020(chunk)0102e0d4030110b388bd2cd5a8f3917e1e27eee0db13678002
-        patch 01000120(chunk)01010120(chunk)0102e0d4030110b388bd2cd5a8f3917e1e27eee0db136780020100
+        patch 01000120(chunk)01010120(chunk)0102e0d4030110b388bd2cd5a8f3917e1e27eee0db13678002010000
         delta 010020(chunk)0102e0d4030110b388bd2cd5a8f3917e1e27eee0db136701018002
         tickets 010020(chunk)0102e0d4030110b388bd2cd5a8f3917e1e27eee0db13670607
         schedule 010020(chunk)0102e0d4030110b388bd2cd5a8f3917e1e27eee0db13670801

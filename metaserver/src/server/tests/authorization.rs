@@ -162,6 +162,7 @@ fn check_cluster_permissions(table: &str) {
         ReturnQuota 12........ Upkeep Harmless
         FetchQuota 12.o.s.... Upkeep Harmless
         FetchUse 12Ao.s.... Nothing Harmless
+        CountChunk 12........ Nothing Harmless
         BeginSignIn 12Aousrvt- Nothing Harmless
         FindSubject 12........ Entries("account.") Harmless
         FollowProvider 12........ Entries("group.") Harmless

@@ -127,6 +127,7 @@ fn check_cluster_responses(table: &str) {
         ReturnQuota StaleEpoch
         FetchQuota StaleEpoch
         FetchUse StaleEpoch
+        CountChunk StaleEpoch
         BeginSignIn Unavailable
         FindSubject StaleEpoch
         FollowProvider StaleEpoch

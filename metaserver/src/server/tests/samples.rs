@@ -58,7 +58,7 @@ use proto::namespace::{
 };
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
-use proto::quotas::{FetchQuota, FetchUse, ReturnQuota, ShareQuota};
+use proto::quotas::{CountChunk, FetchQuota, FetchUse, QuotaHolder, ReturnQuota, ShareQuota, UploadedChunk};
 use proto::regions::{ChangeRegions, FIRST_REGION, RegionChange};
 use proto::replication::{
     AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinCopies, PinLocal,
@@ -574,6 +574,12 @@ fn account_requests() -> Vec<Request> {
         of(ReturnQuota { login: other, slot, stamp: 0 }),
         of(FetchQuota { namespace, wanted: 1 }),
         of(FetchUse { partition, logins: vec![Login::parse("ann").unwrap()] }),
+        of(CountChunk {
+            holder: QuotaHolder::Folder(namespace),
+            sender: super::fixtures::ann(),
+            represented: None,
+            chunk: UploadedChunk { id: types::ChunkId([1; 32]), size: 1, children: vec![] },
+        }),
         of(begin),
         of(FindSubject { subject: subject.clone(), login: None }),
         of(FollowProvider { tenant, login: name, subject, groups: vec![] }),

@@ -363,6 +363,11 @@ pub fn quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>, Ha
     load(state, &key::of_quota(namespace))
 }
 
+/// The namespace's own quota, for a reader.
+pub fn own_quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>> {
+    client_read(|| Ok(quota(state, namespace)?))
+}
+
 /// Bytes left under the namespace's own quota; `None` if it has none.
 pub fn remaining_quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>> {
     client_read(|| {
