@@ -89,6 +89,13 @@ def tree(person):
     return {str(it.relative_to(target)): it.read_text() for it in target.rglob("*") if it.is_file()}
 
 
+def rewrite(path, text):
+    """Changes a file's content, and keeps its time."""
+    before = path.stat()
+    path.write_text(text)
+    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
 def links_and_shares(person):
     routes = person.json("access", "who", "/")["routes"]
     return person.json("link", "list") + [route for route in routes if route["kind"] == "file-share"]
@@ -860,3 +867,52 @@ def test_a_dry_run_names_the_folder_that_lies_too_deep(cluster):
         old.folder(f"d{depth}", f"d{depth - 1}" if depth > 1 else None)
     found = old.run("--dry-run", code=1)
     assert (found["folders"], "d257: its path of 257 components" in found["failed"]) == (256, True)
+
+
+@pytest.mark.slow
+def test_what_does_not_fit_the_quota_is_refused_before_the_first_change(cluster, work):
+    cluster.up("--no-search")
+    ann, admin = cluster.user("ann", "--quota", "10000"), cluster.admin
+    arguments = (work / "disk", "--user", "ann", "--into", "/in")
+    for name in ("a", "sub/b", "sub/c"):
+        write(work / "disk" / name, name[-1] * 4000)
+    for options in (("--dry-run",), ()):
+        found = report(admin, *arguments, *options, code=1)
+        assert "leaves 10000 bytes, and the new content needs 12000" in found.pop("failed")
+        assert (found, ann.json("ls", "/")) == ({"skipped": 5}, [])
+    (work / "disk/sub/c").unlink()
+    ann("put", work / "disk", "/in")
+    assert report(admin, *arguments) == {"unchanged": 2}, "what is here already needs no room"
+    write(work / "disk/a", "A" * 5000)
+    assert report(admin, *arguments)["versions"] == 1, "a new version needs only what it adds"
+
+
+@pytest.mark.slow
+def test_a_later_pass_undoes_nothing_and_says_so_whatever_its_path(cluster, work):
+    cluster.up("--no-search")
+    ann, admin, options = cluster.user("ann"), cluster.admin, ("--user", "ann", "--into", "/in/old")
+    for name in ("deleted", "edited", "same"):
+        write(work / "disk" / name, name)
+    report(admin, work / "disk", *options)
+    ann("rm", "/in/old/deleted")
+    ann("put", "-", "/in/old/edited", stdin="ours")
+    assert report(admin, work / "disk", *options) == {"unchanged": 1, "spared": 2}
+    rewrite(work / "disk/edited", "EDITED")
+    assert "edited: it was changed both" in report(admin, work / "disk", *options)["kept"]
+    (work / "disk").rename(work / "mounted")
+    kept = report(admin, work / "mounted", *options)["kept"]
+    assert sorted(line.split(":")[0] for line in kept.splitlines()) == ["deleted", "edited"]
+    assert tree(ann) == {"in/old/edited": "ours", "in/old/same": "same"}
+    assert report(admin, work / "mounted", "--user", "ann", "--into", "/in")["files"] == 3, "another folder gets all"
+
+
+@pytest.mark.slow
+def test_an_export_without_checksums_has_its_content_compared(old, work):
+    old.file("note", None, "first")
+    version = old.lines["note"]["versions"][0]
+    del version["sha256"]
+    old.run()
+    assert old.run() == {"unchanged": 1}
+    rewrite(work / "old" / version["path"], "other")
+    assert old.run()["versions"] == 1
+    assert tree(old.sign_in("ann")) == {"note": "other"}

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use backup::{BucketReader, ObjectName};
 use bytes::{Bytes, BytesMut};
 use env::task::blocking;
-use env::{Disk, Env, FileKind, OpenMode};
+use env::{Disk, Env, FileKind, Metadata, OpenMode};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use md5::{Digest as _, Md5};
 use sha2::Sha256;
@@ -38,6 +38,15 @@ impl Contents {
     pub async fn room_for(&self, size: u64) -> SemaphorePermit<'_> {
         let weight = size.clamp(CONTENT_WEIGHT_MIN, RANGE_SIZE) as u32;
         self.room.acquire_many(weight).await.expect("the semaphore is never closed")
+    }
+
+    /// The state of a version's local file, unless a checksum stands for its content or it is gone.
+    pub async fn local_state(&self, version: &SourceVersion) -> Option<Metadata> {
+        if version.found.is_some() || version.sha256.is_some() {
+            return version.found;
+        }
+        let (disk, whole) = (self.env.disk.clone(), self.base.join(version.path.as_ref()?));
+        blocking(move || Ok(disk.metadata(&whole)?)).await.ok()
     }
 
     pub fn read<'a>(&'a self, version: &'a SourceVersion) -> Pieces<'a> {

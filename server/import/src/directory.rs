@@ -27,7 +27,7 @@ impl DirectoryReader {
     pub fn new(disk: Arc<dyn Disk>, top: PathBuf, into: &Path) -> Result<Self> {
         let (mut first, mut parent) = (Vec::new(), None);
         for (depth, name) in into.names().iter().enumerate() {
-            let id = Id(format!("into {depth}"));
+            let id = destination_id(depth);
             let folder = Folder {
                 parent: parent.replace(id.clone()),
                 id,
@@ -88,6 +88,11 @@ impl DirectoryReader {
         };
         Ok(Record::File(File { id, owner, parent, name, versions: vec![version] }))
     }
+}
+
+/// The id of a folder on the way to the one that a directory goes into.
+pub fn destination_id(depth: usize) -> Id {
+    Id(format!("into {depth}"))
 }
 
 fn names(disk: &dyn Disk, dir: &LocalPath) -> Result<Vec<OsString>> {

@@ -24,9 +24,9 @@ use crate::plan::{extended, pending};
 use crate::record::{Entry, File, Id, Record, SourceVersion};
 use crate::report::{Count, FindingKind};
 use crate::survey::Listed;
-use crate::verify;
+use crate::{earlier, verify};
 
-type Located<'a> = (&'a Home, Listed<File>, Arc<Known>);
+pub type LocatedFile<'a> = (&'a Home, Listed<File>, Arc<Known>);
 
 pub async fn import(pass: &Pass, people: &People, homes: &BTreeMap<Id, Home>) -> Result<()> {
     let batches = pass.source.entries().try_chunks(LOOKUP_COUNT_MAX).map_err(|failed| failed.1);
@@ -38,11 +38,11 @@ pub async fn import(pass: &Pass, people: &People, homes: &BTreeMap<Id, Home>) ->
         .await
 }
 
-async fn locate<'a>(
+pub async fn locate<'a>(
     pass: &Pass,
     homes: &'a BTreeMap<Id, Home>,
     batch: Vec<Entry>,
-) -> Result<Vec<Located<'a>>> {
+) -> Result<Vec<LocatedFile<'a>>> {
     let mut by_owner = BTreeMap::<Id, Vec<Listed<File>>>::new();
     for Entry { subject, record } in batch {
         if let Ok(Record::File(file)) = record {
@@ -53,7 +53,11 @@ async fn locate<'a>(
     for (home, files) in by_owner.into_iter().filter_map(|(owner, files)| Some((homes.get(&owner)?, files))) {
         lookups.push(async move {
             let ids = files.iter().map(|(_, file)| (&file.id, file.parent.as_ref())).collect();
-            let known = Arc::new(look_up(pass, home, NoteKind::File, ids).await?);
+            let mut known = look_up(pass, home, NoteKind::File, ids).await?;
+            let mut new = Vec::from_iter(files.iter().map(|(_, file)| &file.id));
+            new.retain(|id| !known.contains_key(&pass.key(NoteKind::File, id)));
+            known.extend(earlier::look_up(home, new).await?);
+            let known = Arc::new(known);
             Ok::<_, types::Error>(Vec::from_iter(files.into_iter().map(|file| (home, file, known.clone()))))
         });
     }
@@ -63,7 +67,7 @@ async fn locate<'a>(
 async fn import_located(
     pass: &Pass,
     people: &People,
-    (home, (subject, file), known): Located<'_>,
+    (home, (subject, file), known): LocatedFile<'_>,
 ) -> Result<()> {
     let item = Item::new(
         (pass, home),
@@ -71,8 +75,16 @@ async fn import_located(
         (NoteKind::File, &file.id, file.parent.as_ref()),
         &known,
     );
+    let was_changed = item.known.is_none() && earlier::was_changed(home, &file, &known);
     drop(known);
-    let outcome = Transfer { item: &item, people }.run(&file).await;
+    let outcome = if was_changed {
+        let text = "a file of this name, size and time came from another path, and was changed, moved or deleted here \
+                    since, so it was left out";
+        pass.keep(&subject, text);
+        Ok(())
+    } else {
+        Transfer { item: &item, people }.run(&file).await
+    };
     pass.progress.files_done.fetch_add(1, Relaxed);
     pass.progress
         .bytes_done
@@ -99,7 +111,9 @@ impl Transfer<'_> {
             }
             (Err(FolderState::Gone), None, _) | (_, Some(_), None) => {
                 match left.is_empty() {
-                    true => pass.differs(subject, "it or its folder was deleted or given away here"),
+                    true => {
+                        pass.count(Count::Spared, subject, "it or its folder was deleted or given away here")
+                    }
                     false => pass.keep(
                         subject,
                         "it or its folder was deleted or given away here, so its new content was left out",
@@ -111,6 +125,10 @@ impl Transfer<'_> {
                 Some(settled) => settled,
                 None => return Ok(()),
             },
+            (_, None, _) if self.item.home.lacks_room() => {
+                pass.report().add(Count::Skipped, 1);
+                return Ok(());
+            }
             (Ok(parent), None, _) if pass.applies() => return self.create(&parent, left).await,
             (_, None, _) => {
                 self.item.path_length()?;
@@ -123,23 +141,25 @@ impl Transfer<'_> {
             let kind = if pass.verifies() { FindingKind::Differs } else { FindingKind::Adapted };
             pass.note(kind, subject, "it has a version here that the source no longer has");
         }
-        let may_be_rewritten = left.is_empty() && here.version == note.version && !pass.verifies();
+        let may_be_rewritten = left.is_empty() && !pass.verifies();
         let left = match file.versions.last() {
             Some(newest)
-                if may_be_rewritten && Box::pin(verify::is_rewritten(pass, newest, &here)).await? =>
+                if may_be_rewritten
+                    && Box::pin(verify::is_rewritten(pass, newest, note.version, &here)).await? =>
             {
                 std::slice::from_ref(newest)
             }
             _ => left,
         };
         match (left, here.version == note.version) {
-            ([], false) => pass.differs(subject, "it was changed here"),
+            ([], false) => pass.count(Count::Spared, subject, "it was changed here"),
             ([], true) if pass.verifies() => {
                 return Box::pin(verify::file(self.item, self.people, &file.versions, &here)).await;
             }
             ([], true) => pass.report().add(Count::Unchanged, 1),
             (_, false) => pass
                 .keep(subject, "it was changed both here and in the source, whose new content was left out"),
+            (_, true) if self.item.home.lacks_room() => pass.report().add(Count::Skipped, 1),
             (_, true) if pass.applies() => {
                 return self.append((here.namespace, &here.path), note, left).await;
             }
@@ -223,9 +243,10 @@ impl Transfer<'_> {
         }
         let Item { pass, home, .. } = self.item;
         let _room = pass.contents.room_for(version.size).await;
+        let found = pass.contents.local_state(version).await;
         let stored = home.uploader()?.store_stream(version.size, pass.contents.read(version)).boxed().await;
         let (manifest, receipts) = stored.map_err(|e| verify::in_version(e, version))?;
-        if let Some(found) = &version.found {
+        if let Some(found) = &found {
             pass.options.known.learn(found, &content_root(&manifest));
         }
         Ok(NewContent::File { manifest, receipts })

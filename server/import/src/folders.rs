@@ -72,6 +72,10 @@ async fn place(item: &Item<'_>, folder: &Folder) -> Result<FolderState> {
             pass.differs(item.subject, "it was deleted or given away here");
             FolderState::Gone
         }
+        (_, None) if item.home.lacks_room() => {
+            pass.report().add(Count::Skipped, 1);
+            FolderState::Failed
+        }
         (Ok(parent), None) if pass.applies() => {
             create(item, &parent, folder).await?;
             FolderState::Settled

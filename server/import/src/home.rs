@@ -1,7 +1,8 @@
 //! One account's files, or one of its buckets, during a pass.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use client::{BatchLimits, Batcher, Namespace, Uploader};
 use proto::accounts::AccountState;
@@ -10,7 +11,7 @@ use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Login, NamespaceId, RequestId, Result, printable};
 
-use crate::keys::NoteKind;
+use crate::keys::{Keys, NoteKind};
 use crate::ledger::{Known, Ledger, Notes};
 use crate::limits::{COMMIT_SIZE_MAX, COMMITS_IN_FLIGHT};
 use crate::pass::Pass;
@@ -29,6 +30,10 @@ pub struct Home {
     pub folders: Mutex<BTreeMap<Id, FolderState>>,
     /// Held while a folder moves, which changes the paths of others.
     pub moving: tokio::sync::Mutex<()>,
+    /// The other sources that went into the same folder as this directory.
+    pub earlier: OnceLock<Vec<Keys>>,
+    /// The quota has no room for the source's new content.
+    pub is_short: AtomicBool,
     /// `None` in a preview, for an account that has yet to be made.
     access: Option<(Arc<Ledger>, Uploader)>,
     writers: Mutex<BTreeMap<NamespaceId, Arc<Writer>>>,
@@ -45,13 +50,22 @@ impl Home {
             let namespace = Arc::new(Namespace::of(pass.cluster.clone(), ledger.namespace));
             (ledger, Uploader::new(pass.cluster.clone(), namespace, pass.blocks.clone(), Arc::default()))
         };
-        let (folders, moving, writers) = Default::default();
-        Self { subject, listed, own, folders, moving, access: ledger.map(open), writers }
+        let (folders, moving, earlier, is_short, writers) = Default::default();
+        Self { subject, listed, own, folders, moving, earlier, is_short, access: ledger.map(open), writers }
     }
 
     /// The account and its home, unless they have yet to be made.
     pub fn account(&self) -> Option<(&Login, NamespaceId)> {
         self.access.as_ref().map(|(ledger, _)| (&ledger.info.login, ledger.info.home))
+    }
+
+    /// The account's quota, or the one that it is about to be made with.
+    pub fn quota(&self) -> Option<u64> {
+        self.access.as_ref().map_or(self.listed.quota, |(ledger, _)| ledger.info.quota)
+    }
+
+    pub fn lacks_room(&self) -> bool {
+        self.is_short.load(Relaxed)
     }
 
     /// Whether the account was disabled here before this pass.

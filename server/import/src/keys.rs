@@ -23,12 +23,24 @@ impl NoteKind {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Keys([u8; 5]);
 
 impl Keys {
     pub fn of_source(name: &str) -> Self {
         Self(*blake3::hash(name.as_bytes()).as_bytes().first_chunk().expect("5 of 32 bytes"))
+    }
+
+    /// Those of the source that has made a note.
+    pub fn of_note(key: ImportKey) -> Self {
+        Self(*key.0.first_chunk().expect("5 of 20 bytes"))
+    }
+
+    /// It lies between this source's notes and those of the next.
+    pub fn end(self) -> ImportKey {
+        let mut key = [0xff; 20];
+        key[..5].copy_from_slice(&self.0);
+        ImportKey(key)
     }
 
     pub fn key(self, kind: NoteKind, id: &impl Serialize) -> ImportKey {

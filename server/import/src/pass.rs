@@ -23,7 +23,7 @@ use crate::record::{Id, SourceAccount};
 use crate::report::{Count, FindingKind, ImportReport};
 use crate::source::Source;
 use crate::survey::{Belongings, Survey};
-use crate::{bucket, closing, files, folders, people, removals, shares};
+use crate::{bucket, closing, earlier, files, folders, people, removals, room, shares};
 
 /// What a pass does about a difference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -153,15 +153,17 @@ impl Pass {
             .store(homes.values().map(|it| it.own.size).fold(0, u64::saturating_add), Relaxed);
         self.each(&deleted, |home| Box::pin(shares::revoke(self, home, people))).await?;
         self.each(&homes, |home| Box::pin(self.prepare(home, people))).await?;
+        Box::pin(room::check(self, &homes)).await?;
+        self.each(&homes, |home| Box::pin(folders::import(self, home))).await?;
         files::import(self, people, &homes).await?;
         self.each(&homes, |home| Box::pin(self.finish(home, people))).await
     }
 
     async fn prepare(&self, home: &Home, people: &People) -> Result<()> {
         shares::revoke(self, home, people).await?;
-        // That frees their names.
+        // That frees their names and their room.
         removals::remove_files(self, home).await?;
-        folders::import(self, home).await
+        earlier::find(self, home).await
     }
 
     async fn finish(&self, home: &Home, people: &People) -> Result<()> {

@@ -37,6 +37,8 @@ pub enum Count {
     Revoked,
     /// Files that needed nothing.
     Unchanged,
+    /// Files that were changed or deleted here, and stay so.
+    Spared,
     /// Items that were left out because their folder or their owner was.
     Skipped,
 }

@@ -10,7 +10,8 @@ use types::{Error, NamespaceName, Path, Result, printable};
 
 use crate::directory::DirectoryReader;
 use crate::export::ExportReader;
-use crate::record::Entry;
+use crate::plan::fit;
+use crate::record::{Entry, SourceVersion};
 
 /// A directory, an export or a bucket.
 #[derive(Clone, Debug)]
@@ -79,6 +80,18 @@ impl Source {
     pub fn directory_name(&self) -> Option<String> {
         let Kind::Directory(into) = &self.kind else { return None };
         Some(format!("{} into {into}", printable(&self.base)))
+    }
+
+    /// The folder that a directory goes into.
+    pub(crate) fn destination(&self) -> Option<&Path> {
+        let Kind::Directory(into) = &self.kind else { return None };
+        Some(into)
+    }
+
+    /// Where a directory's file goes, unless a name on the way is taken.
+    pub(crate) fn place_of(&self, version: &SourceVersion) -> Option<Path> {
+        let mut names = version.path.as_ref()?.iter().map(|name| fit(&name.to_string_lossy()));
+        names.try_fold(self.destination()?.clone(), |path, name| path.join(name).ok())
     }
 
     /// A bucket's name, and the prefix of the keys that are wanted.

@@ -6,7 +6,7 @@ use futures::TryStreamExt;
 use proto::import::Whereabouts;
 use proto::namespace::{Freshness, ListVersions, View};
 use types::limits::HISTORY_PAGE_COUNT_MAX;
-use types::{ChunkId, Error, Result};
+use types::{ChunkId, Error, Result, VersionId};
 
 use crate::content::Pieces;
 use crate::pass::Pass;
@@ -42,15 +42,23 @@ pub async fn file(
     Ok(())
 }
 
-/// Whether a directory's file has other content than here, though its size and time are as they were.
-pub async fn is_rewritten(pass: &Pass, version: &SourceVersion, here: &Whereabouts) -> Result<bool> {
-    let known = &pass.options.known;
-    let Some(found) = version.found.filter(|found| !known.has(found, &here.content_root)) else {
-        return Ok(false);
+/// Whether a local file has other content than was imported from it, though its size and time are as they were.
+pub async fn is_rewritten(
+    pass: &Pass,
+    version: &SourceVersion,
+    imported: VersionId,
+    here: &Whereabouts,
+) -> Result<bool> {
+    let Some(found) = pass.contents.local_state(version).await else { return Ok(false) };
+    let before = match here.version == imported {
+        true => Some(here.content_root),
+        false => history(pass, here).await?.iter().find(|it| it.id == imported).map(|it| it.content_root),
     };
+    let known = &pass.options.known;
+    let Some(before) = before.filter(|before| !known.has(&found, before)) else { return Ok(false) };
     let root = root_of_version(pass, version).await?;
     known.learn(&found, &root);
-    Ok(root != here.content_root)
+    Ok(root != before && root != here.content_root)
 }
 
 /// Names the version, if the source numbers them.

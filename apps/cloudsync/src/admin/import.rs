@@ -14,7 +14,7 @@ use serde_json::{Map, json};
 use types::{Error, counted, escape_control_chars};
 
 /// Each with its name in JSON, and its label.
-const COUNTS: [(Count, &str, &str); 15] = [
+const COUNTS: [(Count, &str, &str); 16] = [
     (Count::Accounts, "accounts", "accounts made or disabled"),
     (Count::Passwords, "passwords", "passwords set"),
     (Count::Groups, "groups", "groups made or changed"),
@@ -29,7 +29,8 @@ const COUNTS: [(Count, &str, &str); 15] = [
     (Count::Shared, "shared", "new grants and links"),
     (Count::Revoked, "ended", "ended grants and links"),
     (Count::Unchanged, "unchanged", "files without a new version"),
-    (Count::Skipped, "skipped", "left out with a folder or owner"),
+    (Count::Spared, "spared", "files that stay changed or deleted here"),
+    (Count::Skipped, "skipped", "left out with a folder, owner or quota"),
 ];
 
 /// Each with its name in JSON, and its heading.
@@ -109,6 +110,13 @@ fn outcome(report: &ImportReport, mode: ImportMode) -> Outcome {
         (_, ImportMode::Verify) => (Exit::Ok, "No difference was found.".to_owned()),
         (_, ImportMode::Preview) => {
             (if failed + left > 0 { Exit::Error } else { Exit::Ok }, "Nothing was changed.".to_owned())
+        }
+        _ if failed > 0 && left > 0 => {
+            let (failed, left) = (counted(failed, "item"), counted(left, "other"));
+            (
+                Exit::Error,
+                format!("{failed} failed, and this pass has left out {left}: mend that, and run it again."),
+            )
         }
         _ if failed > 0 => {
             (Exit::Error, format!("{} failed: mend that, and run it again.", counted(failed, "item")))

@@ -46,6 +46,9 @@ pub async fn import(bucket: &BucketPass<'_>, key: Key, is_lockable: bool) -> Res
     let outcome = import_key(bucket, &key).await;
     progress.files_done.fetch_add(u64::from(!key.theirs.is_empty()), Relaxed);
     progress.bytes_done.fetch_add(size, Relaxed);
+    if outcome.as_ref().is_err_and(|e| e.code() == Some(types::ErrorCode::NoRoom)) {
+        bucket.home.is_short.store(true, Relaxed);
+    }
     let subject = &printable(&key.name);
     match outcome {
         Ok(()) => return Ok(()),
@@ -114,6 +117,12 @@ async fn import_key(bucket: &BucketPass<'_>, Key { name, theirs, ours }: &Key) -
     // The null version is replaced in place, so its note outlives it.
     if !new.is_empty() && (is_ours || new.iter().any(|(_, note, here)| note.is_some() && here.is_none())) {
         return Err(Error::exists("it was written or deleted here, so the source's change was left out"));
+    }
+    // Content would be stored only to be refused.
+    if home.lacks_room() && new.iter().any(|(listed, ..)| listed.content.is_some()) {
+        pass.report().add(Count::Skipped, 1);
+        bucket.note_difference();
+        return Ok(());
     }
     for (listed, note, _) in new {
         let version = version(&listed.id);
