@@ -3,9 +3,14 @@
 use proto::accounts::{AccountState, CreateDevice, KeyCreated, login_slot};
 use proto::drive::Locate;
 use proto::namespace::{FetchNamespace, Freshness, View};
-use proto::roster::{AccountKind, CreateOwner, CreateServiceKey, GatherHome, GiveFolder, folded};
+use proto::roster::{
+    AccountKind, CreateOwner, CreateServiceKey, GatherHome, GiveFolder, PeopleFilter, PersonRecord,
+    RenameTeam, folded,
+};
 use proto::shares::{AccessRole, ChangeAccess, ReachedNamespace};
-use types::{Error, ErrorCode, ErrorKind, Login, NamespaceId, Principal, Result, TenantId, reason};
+use types::{
+    Error, ErrorCode, ErrorKind, Login, NamespaceId, Principal, Result, TenantId, printable, reason,
+};
 
 use crate::cluster::Cluster;
 use crate::limits::DERIVED_NAME_TRY_COUNT_MAX;
@@ -34,6 +39,24 @@ pub struct Belongings {
     pub reached: Vec<ReachedNamespace>,
 }
 
+/// `Exists` if a team folder other than `own` has this name.
+fn check_team_name(
+    teams: &[PersonRecord],
+    tenant: TenantId,
+    name: &str,
+    own: Option<NamespaceId>,
+) -> Result<()> {
+    let namesakes =
+        teams.iter().filter(|it| it.info.tenant == tenant && folded(&it.info.name) == folded(name));
+    match namesakes.filter_map(|it| it.profile.folder).find(|id| Some(*id) != own) {
+        Some(id) => Err(Error::exists(format!(
+            "there is a team folder {name} already, id:{id}: choose another name, or change its members"
+        ))
+        .because(reason::name_taken(&name))),
+        None => Ok(()),
+    }
+}
+
 impl Cluster {
     /// Creates a team folder, and returns the account that owns it and the folder. `Exists` if there is one of this name, unless
     /// it is the given folder. Administrators only.
@@ -51,17 +74,9 @@ impl Cluster {
                 return Err(Error::invalid("a home or another team's folder cannot become a team folder"));
             }
         }
+        check_team_name(&self.list_teams().await?, tenant, &name, folder)?;
         for attempt in 0..DERIVED_NAME_TRY_COUNT_MAX {
             let (login, name) = (Login::derived(&format!("team {name}"), attempt), name.clone());
-            if let Some(other) = self.fetch_people(std::slice::from_ref(&login)).await?.pop()
-                && let Some(id) = other.profile.folder.filter(|id| Some(*id) != folder)
-                && other.info.state == AccountState::Active
-                && folded(&other.info.name) == folded(&name)
-            {
-                return Err(Error::exists(format!(
-                    "there is a team folder {name} already, id:{id}: choose another name, or change its members"
-                )));
-            }
             let request = CreateOwner { login: login.clone(), tenant, kind, name, quota, folder };
             let namespace = match self.change(login_slot(&login), &request).await {
                 Err(e) if e.kind() == ErrorKind::Exists => continue,
@@ -98,6 +113,32 @@ impl Cluster {
                 .map(|()| (login, namespace));
         }
         Err(Error::exists(format!("too many team folders are called like {name}")))
+    }
+
+    /// Renames the team folder that has this account, or else this name. Returns the account.
+    /// `Exists` if another has the new one. Administrators only.
+    pub async fn rename_team(&self, team: &str, name: &str) -> Result<Login> {
+        let (teams, name) = (self.list_teams().await?, name.trim());
+        let is_named =
+            |it: &&PersonRecord| it.info.tenant == TenantId::FIRST && folded(&it.info.name) == folded(team);
+        let found =
+            teams.iter().find(|it| it.info.login.as_str() == team).or_else(|| teams.iter().find(is_named));
+        let Some(PersonRecord { info, profile, .. }) = found else {
+            let text =
+                format!("there is no team folder {}: see `cloudsync admin team list`", printable(team));
+            return Err(Error::not_found(text));
+        };
+        check_team_name(&teams, info.tenant, name, profile.folder)?;
+        let request = RenameTeam(info.login.clone(), name.to_owned());
+        self.ask_slowly(login_slot(&info.login), &request).await.map(|()| info.login.clone())
+    }
+
+    async fn list_teams(&self) -> Result<Vec<PersonRecord>> {
+        let mut filter = PeopleFilter::default();
+        filter.kind = Some(AccountKind::Team);
+        let mut teams = self.list_people(&filter).await?;
+        teams.retain(|team| team.info.state == AccountState::Active);
+        Ok(teams)
     }
 
     async fn check_members(&self, tenant: TenantId, members: &[(Principal, AccessRole)]) -> Result<()> {

@@ -168,6 +168,13 @@ ROWS = {
         advice="its members",
         resumes=False,
     ),
+    "team-rename": Row(
+        "team rename team-{n} {n}-2",
+        (shows("team list", name="{n}-2"), lambda scene: not has_team(scene)),
+        ("admin team create {n} --editor ann",),
+        taken_by="admin team create {n}-2",
+        advice="again",
+    ),
     "import": Row("import {work}/local --user ann --into /{n}", (has_file("apple"), has_file("berry"))),
     "namespace-create": Row(
         "namespace create {n} --owner user/bob",

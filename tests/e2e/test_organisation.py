@@ -41,6 +41,32 @@ def act(boss, login, action, **more):
     return boss.web.post(f"/organisation/people/{login}", {"action": action, **more})
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("way", ["new", "taken-over"])
+def test_a_team_folder_is_renamed_for_those_who_have_not_named_it(module_cluster, boss, admin, way):
+    plain, crowded, own, late = (Person.join(module_cluster, f"{way}-{number}") for number in range(4))
+    old, new, options = f"Old {way}", f"New {way}", [f"--editor={way}-{number}" for number in range(3)]
+    if way == "taken-over":
+        plain.web.mkdir(f"/{old}")
+        options.append(f"--from=id:{share(plain, f'/{old}', f'{way}-2')}")
+    team = admin.json("admin", "team", "create", old, *options)
+    admin("admin", "team", "create", f"Other {way}")
+    expect(plain.web.put(f"/{old}/plan", b"plan"), 200)
+    crowded.web.mkdir(f"/{new}")
+    own.cli("mv", f"/{old}", "/Mine")
+    address = f"/organisation/teams/{team['login']}"
+    expect(plain.web.request_json("PATCH", address, {"name": new}), 403)
+    expect(boss.web.request_json("PATCH", address, {"name": f"other {way}"}), 409, "exists")
+    assert all(admin.refusal("admin", "team", "rename", old, name) for name in ("", "a/b", ".cloudsync"))
+
+    admin("admin", "team", "rename", old, new)
+    admin("--namespace", f"id:{team['namespace_str']}", "access", "grant", "viewer", f"{way}-3")
+    for person, name in ((plain, new), (crowded, f"{new} (2)"), (own, "Mine"), (late, new)):
+        assert (person.cli("cat", f"/{name}/plan").text, old in person.web.names("/")) == ("plan", False)
+    assert "already" in admin.refusal("admin", "team", "create", new)
+    assert admin.json("admin", "team", "create", old)["login"] != team["login"], "the former name is free"
+
+
 def test_a_team_folder_appears_for_its_members_and_outlives_them(module_cluster, boss, admin):
     ann, bob = (Person.join(module_cluster, login) for login in ("ann", "bob"))
     assert admin.json("group", "create", "Sales & Marketing")["group"] == "sales-marketing"

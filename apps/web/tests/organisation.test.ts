@@ -143,6 +143,16 @@ test('a team folder appears in the files of a group, whose name people choose', 
   await row(sile, 'Customers').dblclick();
   await text(sile, 'This folder is empty');
   await createFolder(sile, 'Offers');
+
+  for (const name of ['Clients', 'Customers']) {
+    await button(page, 'Manage').click();
+    await page.getByRole('menuitem', { name: 'Rename' }).click();
+    await page.getByRole('dialog').getByLabel('Name').fill(name);
+    await button(page, 'Rename').click();
+    await page.getByRole('heading', { name, exact: true }).waitFor();
+    await sile.goto('/files');
+    await row(sile, name).waitFor();
+  }
 });
 
 test('a guest is invited, and the administrator sees by whom', async () => {

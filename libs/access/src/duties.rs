@@ -53,7 +53,8 @@ macro_rules! duties {
 duties! {
     Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder ShareFolder;
     Entries("account. device. group. sign-in."), Harmless: SignIn;
-    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner GatherHome;
+    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner GatherHome
+        RenameTeam;
     Entries("account. group. directory."), Harmless: Provision;
     Entries("account."), Refused: ChangeAccount ErasePerson;
     Entries("alarm. protection."), Skips: ReleaseHidden;
@@ -102,7 +103,7 @@ duties! {
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies PinArrived ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
         ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
-        NoteKnown
+        NoteKnown NameFolder
         NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify ChangeAcme FoundTeam TieShare;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion

@@ -431,10 +431,12 @@ calls! {
     ShareFolder = 533, META => shares::ShareFolder => shares::AccessChanged;
     FoundTeam = 534, META => crate::sharing::FoundTeam => ();
     TieShare = 535, META => crate::sharing::TieShare => ();
+    RenameTeam = 539, META => roster::RenameTeam => ();
     HasMovedAway = 540, META => forwards::HasMovedAway => bool;
     FetchUse = 550, META => quotas::FetchUse => Vec<quotas::AccountUse>;
     ListConflicts = 551, META => namespace::ListConflicts => Vec<crate::conflicts::OpenConflict>;
     CountChunk = 553, META => quotas::CountChunk => Option<u64>;
+    NameFolder = 554, META => crate::sharing::NameFolder => ();
 
     FetchKnown = 555, META => crate::known::FetchKnown => crate::known::KnownFolders;
     NoteKnown = 556, META => crate::known::NoteKnown => ();

@@ -386,6 +386,10 @@ pub struct CreateOwner {
     pub folder: Option<NamespaceId>,
 }
 
+/// Renames the folder of the team that has this account. Administrators only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenameTeam(pub Login, pub String);
+
 /// Creates a token, or else an S3 key, for a service account. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateServiceKey {

@@ -53,13 +53,17 @@ pub enum SharingChange {
     },
     /// Lets these members read all of a shared folder's past.
     OpenHistory(NamespaceId, Vec<Principal>),
+    /// Names a shared folder.
+    Name(NameFolder),
 }
 
 impl SharingChange {
     /// The slot that it changes.
     pub fn slot(&self) -> types::Slot {
         match self {
-            Self::FoundTeam(FoundTeam { folder, .. }) | Self::OpenHistory(folder, _) => folder.slot(),
+            Self::FoundTeam(FoundTeam { folder, .. })
+            | Self::OpenHistory(folder, _)
+            | Self::Name(NameFolder(folder, _)) => folder.slot(),
             Self::Tie { item, .. } => item.slot(),
         }
     }
@@ -79,3 +83,7 @@ pub struct FoundTeam {
 /// Ties a file's share to its recipient's membership of the team around the file, if they have one. Nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TieShare(pub RouteItem, pub Login);
+
+/// Sets what a shared folder is called while it lies in no other. Nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NameFolder(pub NamespaceId, pub String);

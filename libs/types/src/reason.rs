@@ -131,6 +131,7 @@ reasons! {
     hand_over_unfinished(who, why);
     account_held();
     team_lacks_member();
+    team_partly_renamed();
     bad_lines(lines);
     list_too_long(most);
     mass_removal();

@@ -246,6 +246,8 @@ fn organisation_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.directory_reader.control(caller, request).boxed())
         .on(|s, caller, request| s.people.teams.create_owner(caller, request).boxed())
         .on(|s, caller, request| s.people.teams.gather_home(caller, request).boxed())
+        .on(|s, caller, request| s.people.teams.rename(caller, request).boxed())
+        .on(|s, caller, request| super::ties::name_folder(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.people.teams.offer_folder(caller, request).boxed())
         .on(|s, caller, request| s.data.catalog.give_folder(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_service_key(caller, request).boxed())

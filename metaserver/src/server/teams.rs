@@ -1,5 +1,7 @@
 //! Team folders and hand-overs: creating an owner that nobody signs in to, and putting folders in homes (decision 0079).
 
+mod rename;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -9,7 +9,7 @@ use proto::links::LinkScope;
 use proto::people::PeopleChange;
 use proto::routes::{RouteItem, RoutePlace};
 use proto::shares::AccessGrant;
-use proto::sharing::{FoundTeam, SharingChange, TieShare};
+use proto::sharing::{FoundTeam, NameFolder, SharingChange, TieShare};
 use raft::State;
 use tree::namespace::{self, ReachJudge};
 use types::{InodeId, Login, Millis, NamespaceId, Principal, Result, TenantId};
@@ -162,6 +162,11 @@ pub(super) async fn tie_share(
         true => tie(server, item.inode, team.filter(|_| is_member), vec![login]).await,
         false => Ok(()),
     }
+}
+
+pub(super) async fn name_folder(server: &Metaserver, caller: &Caller, request: NameFolder) -> Result<()> {
+    authorize(caller.who(), Action::ActAsNode)?;
+    change(server, SharingChange::Name(request)).await
 }
 
 /// It does nothing to a folder that is known as that team's already, so it can be repeated.

@@ -106,6 +106,7 @@ fn organisation() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(person::show, person::act))
         .routes(routes!(import::import))
         .routes(routes!(teams::create_team))
+        .routes(routes!(teams::rename_team))
         .routes(routes!(teams::create_service))
         .routes(routes!(teams::create_key))
         .routes(routes!(rules::show, rules::set))

@@ -55,6 +55,10 @@ export function createTeam(body: TeamParameters): Promise<TeamCreated> {
   return callApi('post', '/organisation/teams', { body });
 }
 
+export function renameTeam(login: string, name: string): Promise<void> {
+  return callApi('patch', '/organisation/teams/{login}', { params: { path: { login } }, body: { name } });
+}
+
 export function createService(body: ServiceParameters): Promise<void> {
   return callApi('post', '/organisation/services', { body });
 }

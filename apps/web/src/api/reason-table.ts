@@ -89,6 +89,7 @@ export const REASON_FIELDS = {
   hand_over_unfinished: ['who', 'why'],
   account_held: [],
   team_lacks_member: [],
+  team_partly_renamed: [],
   bad_lines: ['lines'],
   list_too_long: ['most'],
   mass_removal: [],

@@ -112,6 +112,8 @@ export const REASONS: Record<ReasonId, Words> = {
     'This account cannot be erased while its data is held. Lift the hold, or wait until its retention ends.',
   team_lacks_member:
     'The team folder was created, but not everybody could be added. Open it and check its members.',
+  team_partly_renamed:
+    'The team folder was renamed, but some members still have the former name. They can rename it themselves.',
   bad_lines: 'Nothing was imported. Correct the list and try again:',
   list_too_long: 'This list has more than {most} people. Split it, or import it with the command line.',
   mass_removal:

@@ -30,6 +30,13 @@ pub enum AdminTeam {
         #[arg(long, value_name = "ID", value_parser = namespace_ref)]
         from: Option<NamespaceRef>,
     },
+    /// Give a team folder another name, also in its members' homes
+    Rename {
+        /// Its name, or the login name of its account
+        team: String,
+        /// The new name
+        name: String,
+    },
     /// List team folders; `access` changes their members, and `admin user quota` their quota
     List,
 }

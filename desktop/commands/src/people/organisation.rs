@@ -18,8 +18,12 @@ use crate::output::{Outcome, Table, describe, time};
 
 /// Runs an `admin team` subcommand.
 pub async fn team(session: &Session, command: AdminTeam) -> exit::Result<Outcome> {
-    let AdminTeam::Create { name, managers, editors, viewers, quota, from } = command else {
-        return list(session, AccountKind::Team, false).await;
+    let (name, managers, editors, viewers, quota, from) = match command {
+        AdminTeam::Create { name, managers, editors, viewers, quota, from } => {
+            (name, managers, editors, viewers, quota, from)
+        }
+        AdminTeam::Rename { team, name } => return rename_team(session, &team, name.trim()).await,
+        AdminTeam::List => return list(session, AccountKind::Team, false).await,
     };
     let mut new = NewTeam::default();
     for (who, role) in
@@ -37,6 +41,12 @@ pub async fn team(session: &Session, command: AdminTeam) -> exit::Result<Outcome
     let text =
         format!("{} is the team folder id:{folder}, and the account {login} has its quota", printable(name));
     Ok(Outcome::ok(text, json!({ "login": login.as_str(), "namespace": folder.0 })))
+}
+
+async fn rename_team(session: &Session, team: &str, name: &str) -> exit::Result<Outcome> {
+    let login = session.cluster.rename_team(team, name).await?;
+    let text = format!("the team folder of {login} is now called {}", printable(name));
+    Ok(Outcome::ok(text, json!({ "login": login.as_str(), "name": name })))
 }
 
 /// Runs an `admin service` subcommand.

@@ -121,7 +121,9 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::IndexAccount { .. }
         | PeopleChange::ChangeMarks(_)
         | PeopleChange::NoteHandouts(_)
-        | PeopleChange::Sharing(SharingChange::FoundTeam(_) | SharingChange::Tie { .. })
+        | PeopleChange::Sharing(
+            SharingChange::FoundTeam(_) | SharingChange::Tie { .. } | SharingChange::Name(_),
+        )
         | PeopleChange::ChangePush(_) => unreachable!("it was applied above"),
         change @ (PeopleChange::SetLegalHold(_)
         | PeopleChange::ChangeHold(_)
@@ -389,6 +391,7 @@ fn apply_unaudited(
         PeopleChange::NoteHandouts(request) => handouts::note(draft, request)?,
         PeopleChange::ChangeMarks(request) => marks::change(draft, request)?,
         PeopleChange::Sharing(SharingChange::FoundTeam(team)) => sharing::teams::found(draft, team)?,
+        PeopleChange::Sharing(SharingChange::Name(name)) => sharing::teams::name(draft, name)?,
         PeopleChange::Sharing(SharingChange::Tie { item, team, people }) => {
             sharing::teams::tie(draft, item, team, &people)
         }

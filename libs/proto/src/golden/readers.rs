@@ -60,6 +60,7 @@ fn readers_commands_are_frozen() {
             "found",
             SharingChange::FoundTeam(FoundTeam { folder: id, team: login.clone(), founded: Millis(8) }),
         ),
+        sharing("name", SharingChange::Name(crate::sharing::NameFolder(id, "n".into()))),
         sharing("tie", SharingChange::Tie { item: inode, team: Some(id), people: vec![login] }),
         sharing("history", SharingChange::OpenHistory(id, vec![ann])),
         known("note", KnownChange::Note(edits.into())),
@@ -74,6 +75,7 @@ fn readers_commands_are_frozen() {
         resolve 01011100000001000101016101100000000000000000000000000000000000011402030101610101
         conflicted 01000102016106022f6e090203
         found 0101110000000100010408757365722f616e6e01000a00000121000103616e6e08
+        name 0101110000000100010408757365722f616e6e01000a000001210301016e
         tie 0101110000000100010408757365722f616e6e01000a00000121010201010103616e6e
         history 0101110000000100010408757365722f616e6e01000a0000012102010108757365722f616e6e
         note 0101110000000100010408757365722f616e6e01000a0000012203616e6e050002010161010002010101060101610102010301060701

@@ -361,6 +361,8 @@ fn check_organisation_permissions(table: &str) {
         CreateServiceKey ..A....... Entries("api-token. app-password. device. key.") Harmless
         GatherHome ..A....... Entries("account.") Harmless
         GiveFolder ..A....... Entries("namespace.") Follows
+        RenameTeam ..A....... Entries("account.") Harmless
+        NameFolder 12........ Upkeep Harmless
         ListAllLinks ..A....... Nothing Harmless
         SearchAudit ..A....... Nothing Harmless
         FetchInbox ..Ao.s.... Nothing Harmless

@@ -203,6 +203,8 @@ fn check_organisation_responses(table: &str) {
         CreateServiceKey Denied
         GatherHome Denied
         GiveFolder Denied
+        RenameTeam Denied
+        NameFolder StaleEpoch
         ListAllLinks Denied
         SearchAudit Denied
         FetchInbox Denied

@@ -52,6 +52,8 @@ pub fn organisation_requests() -> Vec<Request> {
         of(CreateServiceKey { login: login("backup"), new, is_token: true }),
         of(GatherHome(ann(), login("bob"))),
         of(GiveFolder(namespace, login("nobody"))),
+        of(proto::roster::RenameTeam(login("nobody"), "Sales".into())),
+        of(proto::sharing::NameFolder(NamespaceId::new(namespace.slot(), 999), "Sales".into())),
         of(ListAllLinks(partition, None)),
         of(SearchAudit { partition, before: u64::MAX, filter: Default::default(), limit: 1 }),
         of(FetchInbox(ann())),

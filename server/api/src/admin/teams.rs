@@ -63,6 +63,29 @@ pub async fn create_team(
     Ok(Json(TeamCreated { login: login.to_string(), ns: folder.to_string() }))
 }
 
+/// A change to a team folder.
+#[derive(Deserialize, ToSchema)]
+pub struct TeamChange {
+    /// The new name.
+    name: String,
+}
+
+/// Renames a team folder, also for the members who have not renamed it themselves. Administrators only.
+#[utoipa::path(
+    patch, path = "/organisation/teams/{login}", tag = "administration", request_body = TeamChange,
+    params(("login" = String, Path, description = "Login name of the team's account")),
+    responses((status = 204, description = "It was renamed"), Problem)
+)]
+pub async fn rename_team(
+    visitor: Visitor,
+    Path(login): Path<String>,
+    JsonBody(TeamChange { name }): JsonBody<TeamChange>,
+) -> Result<http::StatusCode> {
+    visitor.require_administrator().await?;
+    visitor.cluster.rename_team(&login, &name).await?;
+    Ok(http::StatusCode::NO_CONTENT)
+}
+
 /// Parameters for a new service account.
 #[derive(Deserialize, ToSchema)]
 pub struct ServiceParameters {

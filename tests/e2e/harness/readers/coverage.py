@@ -43,7 +43,7 @@ EXEMPT = {
         ln, lock, unlock, pin, unpin, alarm dismiss, group rename, sync app|limit|pause|quit, admin user quota
         sync menu install|lock|remove|unlock, admin hold lift|set, admin protection audit-reads|release|window
         POST /changes pin, POST /folders|/groups|/inbox|/locks|/marks|/profile|/shared/seen, PUT /push
-        DELETE /alarms/{device}|/locks|/mentions|/push
+        DELETE /alarms/{device}|/locks|/mentions|/push, admin team rename, PATCH /organisation/teams/{login}
     """,
     "It takes a whole cluster back in time, which a run's history cannot follow": """
         admin archive get|recover|restore, admin backup restore

@@ -1,5 +1,6 @@
 import type { PersonLine } from '../../api/schema';
 import { Describe } from './Describe';
+import { RenameTeam } from './owners/RenameTeam';
 import { Erase } from './person/Erase';
 import { ExportPerson } from './person/ExportPerson';
 import { Leave } from './person/Leave';
@@ -17,6 +18,7 @@ const FOR_ONE = {
   codes: ResetCodes,
   secure: Secure,
   rename: Rename,
+  renameTeam: RenameTeam,
   welcome: Welcome,
   leave: Leave,
   rewind: RewindPerson,

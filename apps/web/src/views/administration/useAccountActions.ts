@@ -43,6 +43,7 @@ export function useAccountActions(
     // A team folder has no state of its own that its members would notice.
     const others = accounts.filter((each) => each.login !== login && each.kind !== 'team');
     const person = accounts.filter(({ kind }) => kind === 'person' && accounts.length === 1);
+    const team = accounts.filter(({ kind }) => kind === 'team' && accounts.length === 1);
     const other = person.filter((each) => others.includes(each));
     const coded = other.filter((each) => each.has_codes);
     const active = others.filter(isActive);
@@ -58,6 +59,7 @@ export function useAccountActions(
       ...forAll('confirm', t('Confirm'), BadgeCheck, accounts.filter(isUnconfirmed)),
       ...forOne('describe', t('Name and email'), Pencil, person),
       ...forOne('rename', t('Change username'), AtSign, person),
+      ...forOne('renameTeam', t('Rename'), Pencil, team),
       ...forAll('quota', t('Storage limit'), Database, accounts),
       ...forOne('welcome', t('Send a welcome email'), Mail, welcome),
       ...forOne('reset', t('Reset password'), KeyRound, other),

@@ -51,6 +51,9 @@ export default {
   'Search for the start of a name, a username or an address.':
     'Suche nach dem Anfang eines Namens, eines Benutzernamens oder einer Adresse.',
   'Rename the group {name}': 'Die Gruppe {name} umbenennen',
+  'Rename the team folder {name}': 'Den Teamordner {name} umbenennen',
+  'Members who have renamed the folder themselves keep their name for it.':
+    'Mitglieder, die den Ordner selbst umbenannt haben, behalten ihren Namen dafür.',
   'They will be signed out everywhere immediately and cannot sign back in. Their links and file requests stop working. Their files stay, and you can hand them over later.':
     'Sie werden sofort überall abgemeldet und können sich nicht mehr anmelden. Ihre Links und Dateianfragen funktionieren nicht mehr. Ihre Dateien bleiben, und du kannst sie später übergeben.',
   'From an imported list': 'Aus einer importierten Liste',

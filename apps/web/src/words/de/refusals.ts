@@ -181,6 +181,8 @@ export default {
     'Deine Organisation verlangt jetzt die Anmeldung mit Codes. Melde dich wieder an, um sie einzurichten.',
   'Old versions and the trash have reached their limit. Delete some forever, and ask an administrator to release them or to raise the storage limit.':
     'Alte Versionen und der Papierkorb haben ihre Grenze erreicht. Lösche einiges endgültig und bitte die Verwaltung, es freizugeben oder die Speichergrenze zu erhöhen.',
+  'The team folder was renamed, but some members still have the former name. They can rename it themselves.':
+    'Der Teamordner wurde umbenannt, aber einige Mitglieder haben noch den bisherigen Namen. Sie können ihn selbst umbenennen.',
   'Too many uploads were begun and not finished. Try again tomorrow, or ask an administrator to raise the storage limit.':
     'Zu viele Uploads wurden begonnen und nicht beendet. Versuche es morgen erneut oder bitte die Verwaltung, die Speichergrenze zu erhöhen.',
   'There are too many files, folders, versions and comments for the storage limit. Delete some forever, and ask an administrator to release them or to raise the limit.':

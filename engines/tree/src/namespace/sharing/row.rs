@@ -20,7 +20,7 @@ pub struct RootRow {
     pub namespace: NamespaceId,
     /// The mount left at its original location.
     pub mount: Option<InodeId>,
-    /// Its name when it was shared.
+    /// Its name when it was shared, or the one that its team has got since.
     pub name: String,
     /// Inherited access is disabled.
     pub is_closed: bool,

@@ -1,13 +1,13 @@
 //! Which team a shared folder belongs to, and what is tied to its membership.
 
 use kv::{Order, Read};
-use proto::sharing::FoundTeam;
+use proto::sharing::{FoundTeam, NameFolder};
 use types::limits::MOUNT_DEPTH_MAX;
 use types::{InodeId, Login, Millis, NamespaceId, Principal, Result};
 
-use super::key::{of_team, of_tie, of_trashed};
+use super::key::{of_root, of_team, of_tie, of_trashed};
 use super::nesting::enclosing;
-use super::row::{TeamRow, TieRow, TrashedRow};
+use super::row::{RootRow, TeamRow, TieRow, TrashedRow};
 use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::namespace::key::{of_namespace, rows_of_inode};
@@ -52,6 +52,15 @@ pub fn found(draft: &mut Draft<'_>, FoundTeam { folder, team, founded }: FoundTe
     let owner = Principal::User(team).to_string();
     if load::<NamespaceRow>(draft, &of_namespace(folder))?.is_some_and(|row| row.owner == owner) {
         draft.put(of_team(folder), &TeamRow { owner, founded });
+    }
+    Ok(())
+}
+
+pub fn name(draft: &mut Draft<'_>, NameFolder(folder, name): NameFolder) -> Result<(), Halt> {
+    if let Some(NamespaceRow { root, .. }) = load::<NamespaceRow>(draft, &of_namespace(folder))?
+        && let Some(row) = load::<RootRow>(draft, &of_root(root))?
+    {
+        draft.put(of_root(root), &RootRow { name, ..row });
     }
     Ok(())
 }
