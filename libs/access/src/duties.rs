@@ -11,7 +11,7 @@ pub enum AuditDuty {
     Entries(&'static str),
     /// A journal, a comment or a link's log records who did it. Some changes have an entry too.
     Authored(&'static str),
-    /// It changes nothing, and has an entry while reads are audited.
+    /// It changes nothing, and has an entry while reads are audited; a backup always has one.
     Reads(&'static str),
     /// It writes the entry of another request.
     Relayed,
@@ -96,6 +96,7 @@ duties! {
     Authored("access. account. bucket. link. object. share."), Refused: Import;
     Authored("alarm. lock. object."), Refused: WriteNamespace WriteTogether WriteSeen;
     Authored("comment."), Refused: ChangeComment;
+    Reads("backup."), Harmless: BackUp;
     Reads("file."), Harmless: OpenVersion OpenFile OpenFiles CheckFiles FindFile ExportFiles;
     Reads("object."), Harmless: OpenObject;
     Relayed, Harmless: NoteReads DeliverAudit;
@@ -111,7 +112,7 @@ duties! {
         FetchFilter ListManifests FetchKeys ListKeys ListStored FetchAccount
         FindAccounts PrepareCodes ListDevices ListGroups ListMembers FindMemberships FindGroups ListAccess
         ExplainAccess ListReach BeginSignIn ExplainChunk FetchRetention FetchClusterRetention
-        PreviewRetention ListPins BackUp ListBackups FetchBackupStatus StatFile ListFileVersions ListMounts
+        PreviewRetention ListPins ListBackups FetchBackupStatus StatFile ListFileVersions ListMounts
         ListShared ListLinkUses ListHooks ListRemoved ListVolumes ListDiscarded
         Locate CheckMove FetchPush FindSubscribers FetchContentPolicy ListLag ListStranded FetchSlotLoad
         FetchSlotEpoch RenewWorkerLease ListHeads CheckNamespaces FindPeople FetchMarks FindLinks CollectLinks

@@ -442,7 +442,13 @@ impl Space {
         ));
         let mover = Arc::new(SlotMover::new(server.clone()));
         Self {
-            backup_source: BackupSource::new(server.clone(), keys.clone(), backups, captures),
+            backup_source: BackupSource::new(
+                server.clone(),
+                audit_log.clone(),
+                keys.clone(),
+                backups,
+                captures,
+            ),
             gc_steps: GcSteps::new(server.clone(), indexes.clone(), copier.clone(), gc),
             pruner: Arc::new(Pruner::new(server.clone(), audit_log.clone(), protector.clone(), expiry_day)),
             archive: Arc::new(ArchiveKeeper::new(

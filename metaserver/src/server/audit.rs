@@ -197,18 +197,45 @@ impl AuditLog {
             return Ok(());
         }
         let key = |name: &String| (author(caller), format!("{action} {id} {name}"));
-        let looks = || self.looks.lock().expect("lock poisoned");
-        names.retain(|name| looks().get(&key(name)).is_none_or(|at| at.elapsed() >= AUDIT_LOOK_PERIOD));
+        names.retain(|name| !self.has_noted(&key(name)));
         self.note_reads(caller, (id, action), |_| {
             names.iter().map(|name| (name.clone(), String::new())).collect()
         })
         .await?;
-        let mut looks = looks();
+        self.remember(names.iter().map(key));
+        Ok(())
+    }
+
+    /// Commits an event before anybody but a node gets a partition's rows, which include the hashes of passwords.
+    pub(super) async fn note_backup(
+        &self,
+        caller: &Caller,
+        (backup, copied): (u64, PartitionId),
+    ) -> Result<()> {
+        let key = (author(caller), format!("backup {backup} {copied}"));
+        if acting_node(&caller.identity).is_ok() || self.has_noted(&key) {
+            return Ok(());
+        }
+        let (partition, actor) = (self.server.map().tree_partition(Slot::default()), actor(caller));
+        let (action, reads) =
+            ("backup.read".to_owned(), vec![(format!("partition {copied}"), String::new())]);
+        let noted =
+            self.server.ask_partition(partition, &NoteReads { partition, actor, action, reads }).await;
+        noted.map_err(|e| e.context("a backup is audited, and this one could not be recorded"))?;
+        self.remember([key]);
+        Ok(())
+    }
+
+    fn has_noted(&self, look: &(String, String)) -> bool {
+        self.looks.lock().expect("lock poisoned").get(look).is_some_and(|at| at.elapsed() < AUDIT_LOOK_PERIOD)
+    }
+
+    fn remember(&self, noted: impl IntoIterator<Item = (String, String)>) {
+        let mut looks = self.looks.lock().expect("lock poisoned");
         if looks.len() >= AUDIT_LOOK_COUNT_MAX {
             looks.clear();
         }
-        looks.extend(names.iter().map(|name| (key(name), env::time::now())));
-        Ok(())
+        looks.extend(noted.into_iter().map(|look| (look, env::time::now())));
     }
 
     pub(super) async fn record_reads(&self, caller: &Caller, request: NoteReads) -> Result<()> {

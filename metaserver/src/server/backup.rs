@@ -11,6 +11,7 @@ use proto::map::PartitionKind;
 use raft::{PieceSplitter, decode_rows};
 use types::{PartitionId, Result};
 
+use super::audit::AuditLog;
 use super::core::Metaserver;
 use super::keys::ClusterKeys;
 use crate::captures::{Capture, Captures};
@@ -20,6 +21,7 @@ use crate::links::Backups;
 #[derive(Debug)]
 pub(super) struct BackupSource {
     server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
     keys: Arc<ClusterKeys>,
     backups: Arc<dyn Backups>,
     captures: Arc<Captures>,
@@ -28,11 +30,12 @@ pub(super) struct BackupSource {
 impl BackupSource {
     pub(super) fn new(
         server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
         keys: Arc<ClusterKeys>,
         backups: Arc<dyn Backups>,
         captures: Arc<Captures>,
     ) -> Self {
-        Self { server, keys, backups, captures }
+        Self { server, audit_log, keys, backups, captures }
     }
 
     pub(super) async fn back_up(&self, caller: &Caller, request: BackUp) -> Result<BackupStepDone> {
@@ -53,6 +56,7 @@ impl BackupSource {
             BackupStep::Read(after) => {
                 let kind = self.server.map().partition(partition)?.kind;
                 let capture = self.captures.find(key)?;
+                self.audit_log.note_backup(caller, key).await?;
                 return self.server.readers.run(move || read(&capture, kind, &after)).await;
             }
             BackupStep::Release => self.captures.release(key),

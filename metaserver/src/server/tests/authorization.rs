@@ -257,7 +257,7 @@ fn check_data_permissions(table: &str) {
         ListPins 12Ao.sr... Nothing Harmless
         ListManifests 12.o.sr... Nothing Harmless
         FetchFilter ..A....... Nothing Harmless
-        BackUp 1.A....... Nothing Harmless
+        BackUp 1.A....... Reads("backup.") Harmless
         ListBackups ..A....... Nothing Harmless
         FetchBackupStatus 12Aousrvt. Nothing Harmless
     "#]]

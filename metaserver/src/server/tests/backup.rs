@@ -17,6 +17,7 @@ use types::{DiskUuid, Error, ErrorKind, Identity, Millis, NodeId, PartitionId, R
 
 use super::fixtures::{ANN_HOME, admin, ann, eventually, mkdir, newest, node, p, refused};
 use super::gc::control;
+use super::people::UserCluster;
 use super::world::World;
 use crate::limits::{CONCURRENT_BACKUP_COUNT_MAX, GC_IDLE_MAX};
 
@@ -109,6 +110,20 @@ async fn all_partitions_are_captured_at_one_moment() {
         let gone = step(&world, *partition, 7, BackupStep::Read(Bytes::new())).await;
         refused(gone, ErrorKind::Conflict, "no longer has the snapshot");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_administrators_copy_of_a_partition_is_audited_once() {
+    let (cluster, partition) = (UserCluster(World::one().await), PartitionId(0));
+    for each in [BackupStep::Hold, BackupStep::Capture] {
+        step(&cluster.0, partition, 7, each).await.unwrap();
+    }
+    for _ in 0..2 {
+        read(&cluster.0, partition, 7).await;
+    }
+    let mut events = cluster.events().await;
+    events.retain(|event| event.contains("backup.read partition 0"));
+    assert_eq!(events.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]

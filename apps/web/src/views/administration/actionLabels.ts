@@ -41,6 +41,7 @@ const ACTION_LABELS: Record<string, string> = {
   'archive.restore': t('Restored the cluster from the archive'),
   'archive.set': t('Set up the archive'),
   'backup.restore': t('Restored a backup'),
+  'backup.read': t('Copied metadata for a backup'),
   'bucket.change': t('Changed a bucket'),
   'bucket.create': t('Created a bucket'),
   'certificate.issue': t('Issued a certificate'),

@@ -260,6 +260,7 @@ export default {
   'Changed protection settings': 'Hat Schutzeinstellungen geändert',
   'Started a rewind': 'Hat Dateien zurückgespult',
   'Ended a lock of somebody else': 'Hat eine fremde Sperre aufgehoben',
+  'Copied metadata for a backup': 'Hat Metadaten für eine Sicherung kopiert',
   'Gave up sending an email': 'Hat den Versand einer E-Mail aufgegeben',
   'Showed earlier versions to members': 'Mitgliedern frühere Versionen gezeigt',
   'Created an API token': 'API-Token erstellt',
