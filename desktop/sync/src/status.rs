@@ -184,7 +184,8 @@ pub enum Guard {
         /// The number of vanished files.
         count: u64,
     },
-    /// Many files have lost all their content locally. Only these changes and deletions are held back.
+    /// Many files have lost all their content locally, or one did before the machine last started. Only these changes
+    /// and deletions are held back.
     MassEmptying {
         /// The number of emptied and vanished files.
         count: u64,
@@ -225,6 +226,9 @@ impl fmt::Display for Guard {
             Guard::RemoteMissing => f.write_str("the folder was removed or replaced in the cluster"),
             Guard::ClusterRestored => f.write_str("the cluster was restored from a backup"),
             Guard::MassDeletion { count } => write!(f, "{count} files have vanished from the folder"),
+            Guard::MassEmptying { count: 1 } => {
+                f.write_str("a file has lost all its content, perhaps in a crash")
+            }
             Guard::MassEmptying { count } => write!(f, "{count} files have lost all their content"),
             Guard::ReplacedByLink { path } => {
                 write!(f, "the directory {path} was replaced by a link, and sync does not follow links")

@@ -1,5 +1,5 @@
 //! The guard that keeps an accident on one machine from spreading to all others: a mass deletion, many files emptied at
-//! once, or a link in place of a directory.
+//! once, a file that a crash may have emptied, or a link in place of a directory.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use types::Result;
 
 use super::Engine;
 use crate::git::GitDir;
-use crate::item::{Data, ItemId, Side};
+use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
 use crate::status::{Guard, GuardAnswer};
@@ -38,13 +38,20 @@ impl Engine {
         if self.deletions.guard.is_some() { Ok(()) } else { self.answer_deletions(GuardAnswer::Delete) }
     }
 
-    /// The question that the held changes raise. Directories and Git's housekeeping do not count.
+    /// The question that the held changes raise. Directories and Git's housekeeping do not count, but whatever a
+    /// crash may have emptied does.
     fn find_accident(&mut self) -> Result<Option<Guard>> {
         let (held, mut dirs) = (self.schedule.held(WaitReason::Deletion), BTreeSet::new());
-        let (mut count, mut emptied_count) = (0, 0);
+        let (mut count, mut emptied_count, mut has_crashed) = (0, 0, false);
         for id in held {
             let Some(item) = self.store.find(*id)?.filter(|item| item.remote.is_some()) else { continue };
-            if item.kind != Kind::Dir && !self.holds.git.is_counted(*id) && !self.is_in_git_directory(*id)? {
+            let is_suspect = self.was_emptied_before_boot(&item);
+            has_crashed |= is_suspect;
+            if is_suspect
+                || item.kind != Kind::Dir
+                    && !self.holds.git.is_counted(*id)
+                    && !self.is_in_git_directory(*id)?
+            {
                 dirs.insert(item.node(Side::Remote)?.at.parent);
                 (count, emptied_count) = (count + 1, emptied_count + usize::from(item.local.is_some()));
             }
@@ -57,10 +64,19 @@ impl Engine {
         }
         let file_count =
             needs_consent(count, None).is_none().then(|| self.store.file_count(2 * count)).transpose()?;
-        Ok((needs_consent(count, file_count) == Some(true)).then_some(match 2 * emptied_count > count {
-            true => Guard::MassEmptying { count: count as u64 },
-            false => Guard::MassDeletion { count: count as u64 },
-        }))
+        let is_mass = needs_consent(count, file_count) == Some(true);
+        Ok(match is_mass && 2 * emptied_count <= count {
+            true => Some(Guard::MassDeletion { count: count as u64 }),
+            false => (is_mass || has_crashed).then_some(Guard::MassEmptying { count: count as u64 }),
+        })
+    }
+
+    /// Whether a file lost its content before the machine last started. A power cut leaves a file so if its new content
+    /// had not reached the disk.
+    fn was_emptied_before_boot(&self, item: &Item) -> bool {
+        let (now, uptime) = (self.env.clock.wall(), self.env.clock.boot());
+        let is_older = |it: Fingerprint| u128::from(now.since(it.changed.millis())) > uptime.as_millis();
+        item.local.is_some() && Self::is_emptied(item) && item.fingerprint.is_some_and(is_older)
     }
 
     /// A vanished directory among these or above them whose name now belongs to a link.

@@ -57,7 +57,7 @@ impl Engine {
         self.push(namespace, id, Some(sent), op, item.remote.is_none().then_some(&local.at))
     }
 
-    fn is_emptied(item: &Item) -> bool {
+    pub(super) fn is_emptied(item: &Item) -> bool {
         let had_content = item.remote.is_some() && item.entry.as_ref().is_some_and(|entry| entry.size > 0);
         item.kind == Kind::File && had_content && item.fingerprint.is_some_and(|now| now.size == 0)
     }

@@ -215,6 +215,40 @@ fn emptying_many_files_waits_for_an_answer_but_emptying_one_does_not() {
 }
 
 #[test]
+fn a_file_that_a_crash_left_empty_waits_for_an_answer() {
+    for (answer, want) in [(GuardAnswer::Restore, "f:1 g:2"), (GuardAnswer::Delete, "f: g:2")] {
+        with_pair(Ext4, async |pair| {
+            pair.a.write("f", "1");
+            pair.expect("f:1").await;
+            pair.a.kill().await;
+            pair.a.write("f", "");
+            pair.a.write("g", "2");
+            // The uptime stays, so the machine has started after those writes.
+            pair.a.env.clock.jump(3_600_000);
+            pair.a.start().await;
+            settle().await;
+            assert_eq!(pair.a.status().guard, Some(Guard::MassEmptying { count: 1 }));
+            assert_eq!(pair.b.listing(), "f:1 g:2");
+            pair.a.folder().resume(Some(answer)).await;
+            pair.expect(want).await;
+        });
+    }
+}
+
+#[test]
+fn a_file_that_is_emptied_between_two_runs_needs_no_answer() {
+    with_pair(Ext4, async |pair| {
+        pair.a.write("f", "1");
+        pair.expect("f:1").await;
+        pair.a.kill().await;
+        pair.a.write("f", "");
+        settle().await;
+        pair.a.start().await;
+        pair.expect("f:").await;
+    });
+}
+
+#[test]
 fn a_link_in_place_of_a_directory_waits_for_an_answer() {
     for (answer, want) in
         [(GuardAnswer::Restore, "d/ d (2):/other d/e/ d/e/f:1"), (GuardAnswer::Delete, "d:/other")]
