@@ -66,6 +66,26 @@ pub(crate) struct StateDelta {
     pub rows: Vec<(Ino, Option<MountInode>)>,
 }
 
+/// What has left the overlay since the last [`StateDelta`].
+#[derive(Debug, Default)]
+pub(crate) struct DroppedContent {
+    /// The spool files to delete once the delta is durable.
+    pub spools: Vec<SpoolId>,
+    /// What to set aside before the delta is saved.
+    pub settings: Vec<GitSettings>,
+}
+
+/// This device's settings and hooks of a repository that was removed elsewhere.
+#[derive(Debug)]
+pub(crate) struct GitSettings {
+    /// The Git directory.
+    pub dir: Ino,
+    /// What the user calls the repository.
+    pub name: String,
+    /// Each with its names from the Git directory.
+    pub files: Vec<(Vec<String>, InodeBody)>,
+}
+
 /// The state of a mount.
 #[derive(Debug, Default)]
 pub(crate) struct Overlay {
@@ -81,7 +101,7 @@ pub(crate) struct Overlay {
     volumes: BTreeSet<Ino>,
     pending: BTreeSet<Ino>,
     unsaved: BTreeSet<Ino>,
-    garbage: Vec<SpoolId>,
+    dropped: DroppedContent,
     invalid: BTreeSet<Invalidation>,
     verdicts: Verdicts,
     guard: DeletionGuard,
@@ -199,12 +219,12 @@ impl Overlay {
         self.inodes.values().filter_map(spool_of).collect()
     }
 
-    /// The changes since the last call, or everything, and the spool files to delete once those are durable.
-    pub fn take_delta(&mut self, is_full: bool) -> (StateDelta, Vec<SpoolId>) {
+    /// The changes since the last call, or everything, and the content that they drop.
+    pub fn take_delta(&mut self, is_full: bool) -> (StateDelta, DroppedContent) {
         let unsaved = take(&mut self.unsaved);
         let inos = if is_full { self.inodes.keys().copied().collect() } else { unsaved };
         let rows = inos.into_iter().map(|ino| (ino, self.get(ino).cloned())).collect();
-        (StateDelta { last_id: self.last_id, rows }, take(&mut self.garbage))
+        (StateDelta { last_id: self.last_id, rows }, take(&mut self.dropped))
     }
 
     pub fn take_invalidations(&mut self) -> BTreeSet<Invalidation> {
@@ -249,7 +269,7 @@ impl Overlay {
         let inode = self.inodes.get_mut(&ino).expect("callers have looked the entry up");
         let spool = spool_of(inode);
         let result = change(inode);
-        self.garbage.extend(spool.filter(|_| spool != spool_of(inode)));
+        self.dropped.spools.extend(spool.filter(|_| spool != spool_of(inode)));
         self.index(ino);
         self.unsaved.insert(ino);
         result
@@ -257,7 +277,7 @@ impl Overlay {
 
     fn delete(&mut self, ino: Ino) {
         self.unindex(ino);
-        self.garbage.extend(self.inodes.remove(&ino).as_ref().and_then(spool_of));
+        self.dropped.spools.extend(self.inodes.remove(&ino).as_ref().and_then(spool_of));
         self.unsaved.insert(ino);
     }
 

@@ -11,12 +11,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, Env, File, OpenMode};
 use rules::limits::GIT_CONFIG_HEAD_SIZE;
-use rules::names::UNSENT_DIR;
+use rules::names::{UNSENT_DIR, first_free};
+use types::limits::CHUNK_SIZE_MAX;
 use types::{ChunkId, Error, Result, printable};
 
-use crate::inode::SpoolId;
+use crate::inode::{InodeBody, SpoolId};
 use crate::limits::{LOG_FRAME_ROW_COUNT, LOG_SLACK_SIZE};
-use crate::overlay::{Overlay, SavedAccess, SavedRules, StateDelta, Verdicts};
+use crate::overlay::{DroppedContent, GitSettings, Overlay, SavedAccess, SavedRules, StateDelta, Verdicts};
 
 const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
 /// File that holds the [`types::Epoch::history`] of the journal cursors; absent until the first restore.
@@ -25,6 +26,8 @@ const VERDICTS_MAGIC: &[u8; 8] = b"CSVERDI\x01";
 const VERDICTS_FILE: &str = "verdicts";
 /// Empty file that says that the Git settings from an earlier release have been dealt with.
 const PARTED_FILE: &str = "git-settings";
+/// Holds the settings and hooks of the repositories that were deleted elsewhere. Unlike unsent work, they need no attention.
+const SETTINGS_DIR: &str = "deleted-repositories";
 const MOUNT_POINT_FILE: &str = "mountpoint";
 const CHECKSUM_SIZE: usize = 8;
 
@@ -56,6 +59,8 @@ struct StateLog {
     synced_size: u64,
     rewrite_size: u64,
     garbage: Vec<SpoolId>,
+    /// What has yet to be set aside.
+    settings: Vec<GitSettings>,
     /// The history of the logged cursors.
     history: u64,
 }
@@ -203,13 +208,19 @@ impl StateDir {
     pub fn save(
         &self,
         is_durable: bool,
-        take: impl FnOnce(bool) -> (StateDelta, Vec<SpoolId>),
+        take: impl FnOnce(bool) -> (StateDelta, DroppedContent),
     ) -> io::Result<()> {
         let (mut log, history) = (self.log(), self.history());
         let is_durable = is_durable || history != log.history;
         let file = log.file.take().filter(|_| log.size < log.rewrite_size);
-        let (delta, garbage) = take(file.is_none());
-        log.garbage.extend(garbage);
+        let (delta, dropped) = take(file.is_none());
+        log.garbage.extend(dropped.spools);
+        log.settings.extend(dropped.settings);
+        // The log refers to them until their copies are durable.
+        while let Some(settings) = log.settings.last() {
+            self.set_aside(settings)?;
+            log.settings.pop();
+        }
         let file = match file {
             Some(file) if delta.rows.is_empty() => file,
             Some(file) => {
@@ -234,6 +245,44 @@ impl StateDir {
             log.garbage.drain(..).for_each(|id| self.remove_spool(id));
         }
         Ok(())
+    }
+
+    /// Copies a repository's settings to a new directory in [`SETTINGS_DIR`].
+    fn set_aside(&self, settings: &GitSettings) -> io::Result<()> {
+        let dir = self.dir.join(SETTINGS_DIR);
+        let target = dir.join(first_free(&settings.name, |name| !self.disk.exists(&dir.join(name))));
+        for (names, body) in &settings.files {
+            let path = names.iter().fold(target.clone(), |path, name| path.join(name));
+            // The next save starts over.
+            self.export(body, &path).inspect_err(|_| _ = self.disk.remove_dir_all(&target))?;
+        }
+        tracing::warn!("a Git repository has gone; its settings and hooks are in {}", printable(&target));
+        Ok(())
+    }
+
+    /// Makes a durable copy. Returns false for an entry that has no content outside the cluster.
+    pub fn export(&self, body: &InodeBody, target: &Path) -> io::Result<bool> {
+        let dir = target.parent().expect("it is below the export directory");
+        match body {
+            InodeBody::Dir | InodeBody::Stored(_) => return Ok(false),
+            InodeBody::Link(text) => {
+                self.disk.create_dir_durably(dir)?;
+                self.disk.symlink(text.as_ref(), target)?;
+            }
+            InodeBody::Spooled(id) => {
+                let source = self.open_spool(*id, OpenMode::Read)?;
+                self.disk.create_dir_durably(dir)?;
+                let (copy, mut bytes) =
+                    (self.disk.open(target, OpenMode::CreateNew)?, vec![0; CHUNK_SIZE_MAX]);
+                let mut offset = 0;
+                while let count @ 1.. = source.read_at(&mut bytes, offset)? {
+                    copy.write_at(&[&bytes[..count]], offset)?;
+                    offset += count as u64;
+                }
+                copy.sync_data()?;
+            }
+        }
+        self.disk.sync_dir(dir).map(|()| true)
     }
 
     fn rewrite(&self, log: &mut StateLog, whole: StateDelta) -> io::Result<Arc<dyn File>> {
@@ -314,7 +363,7 @@ mod tests {
     use types::{ErrorKind, NamespaceId, Nanos};
 
     use super::*;
-    use crate::inode::{Dentry, InodeBody, TOP};
+    use crate::inode::{Dentry, TOP};
 
     fn open(dir: &TempDir) -> Result<StateDir> {
         StateDir::open(env::Env::real().disk, dir.path(), ChunkId([1; 32]))
@@ -386,6 +435,23 @@ mod tests {
             state.save(is_durable, |is_full| overlay.take_delta(is_full)).unwrap();
             assert_eq!(state.disk.read_dir(&dir.join("spool")).unwrap().len(), left);
         }
+    }
+
+    #[test]
+    fn git_settings_are_copied_before_their_spool_files_go() {
+        let dir = temp_dir();
+        let (state, mut overlay) = two_files(&dir);
+        let id = overlay.new_spool_id();
+        state.open_spool(id, OpenMode::CreateNew).unwrap().write_at(&[b"mine"], 0).unwrap();
+        let files = vec![(vec!["config".to_owned()], InodeBody::Spooled(id))];
+        let settings = vec![GitSettings { dir: TOP, name: "code".to_owned(), files }];
+        let dropped = DroppedContent { spools: vec![id], settings };
+        state.disk.write_atomic(&dir.join(SETTINGS_DIR), b"in the way").unwrap();
+        assert!(state.save(true, |is_full| (overlay.take_delta(is_full).0, dropped)).is_err());
+        state.disk.remove_file(&dir.join(SETTINGS_DIR)).unwrap();
+        state.save(true, |is_full| overlay.take_delta(is_full)).unwrap();
+        assert_eq!(state.disk.read(&dir.join(SETTINGS_DIR).join("code/config")).unwrap(), b"mine");
+        assert!(!state.disk.exists(&state.spool_path(id)));
     }
 
     #[test]

@@ -4,13 +4,12 @@ use std::path::{Path as LocalPath, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use env::task::blocking;
-use env::{Disk, Env, OpenMode};
+use env::{Disk, Env};
 use rules::notices::{ShownAlarm, ShownLock};
 use serde::{Deserialize, Serialize};
-use types::limits::CHUNK_SIZE_MAX;
 use types::{Error, Result, printable};
 
-use crate::inode::{Ino, InodeBody};
+use crate::inode::Ino;
 use crate::limits::SHOWN_CHANGE_COUNT_MAX;
 use crate::overlay::Overlay;
 use crate::state::StateDir;
@@ -181,7 +180,7 @@ pub(crate) fn serve(
         {
             let Some((body, _)) = seen else { continue };
             let target = dir.join(change.path.trim_start_matches('/'));
-            match export(disk, state, body, &target) {
+            match state.export(body, &target) {
                 Ok(is_exported) => exported += u64::from(is_exported),
                 // It has just been uploaded.
                 Err(e) if e.kind() == std::io::ErrorKind::NotFound && version(&lock(), *ino) != *seen => {}
@@ -260,33 +259,4 @@ fn act(overlay: &mut Overlay, action: UnsentAction, mut inos: Vec<Ino>) -> u64 {
     };
     overlay.prune_verdicts();
     count as u64
-}
-
-/// Makes a durable copy. Returns false for an entry that has no content outside the cluster.
-pub(crate) fn export(
-    disk: &Arc<dyn Disk>,
-    state: &StateDir,
-    body: &InodeBody,
-    target: &LocalPath,
-) -> std::io::Result<bool> {
-    let dir = target.parent().expect("it is below the export directory");
-    match body {
-        InodeBody::Dir | InodeBody::Stored(_) => return Ok(false),
-        InodeBody::Link(text) => {
-            disk.create_dir_durably(dir)?;
-            disk.symlink(text.as_ref(), target)?;
-        }
-        InodeBody::Spooled(id) => {
-            let source = state.open_spool(*id, OpenMode::Read)?;
-            disk.create_dir_durably(dir)?;
-            let (copy, mut bytes) = (disk.open(target, OpenMode::CreateNew)?, vec![0; CHUNK_SIZE_MAX]);
-            let mut offset = 0;
-            while let count @ 1.. = source.read_at(&mut bytes, offset)? {
-                copy.write_at(&[&bytes[..count]], offset)?;
-                offset += count as u64;
-            }
-            copy.sync_data()?;
-        }
-    }
-    disk.sync_dir(dir).map(|()| true)
 }

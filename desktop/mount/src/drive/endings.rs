@@ -11,7 +11,6 @@ use types::{Error, ErrorCause, Result, printable};
 
 use super::MountedDrive;
 use crate::inode::{Ino, TOP};
-use crate::status::export;
 
 impl MountedDrive {
     /// Fails unless access to a volume has lasted. Otherwise every write through its handle depends on that.
@@ -93,7 +92,7 @@ impl MountedDrive {
             let target = dir.join(name);
             let saved = unsent.iter().try_for_each(|(names, body, _)| {
                 let path = names.iter().fold(target.clone(), |path, name| path.join(name));
-                export(disk, &drive.state, body, &path).map(drop)
+                drive.state.export(body, &path).map(drop)
             });
             let has_ended = saved.is_ok() && drive.change(|overlay| overlay.end(top, &unsent));
             if !has_ended {

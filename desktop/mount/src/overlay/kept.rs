@@ -7,8 +7,8 @@ use rules::git::{GitRole, is_repository_mark, is_setting};
 use rules::ignore::{IGNORE_FILE, default_rules, is_junk, is_unfinished, takes, with_file};
 use types::{Error, Result};
 
-use super::Overlay;
 use super::local_state::{RuleChain, SavedRules};
+use super::{GitSettings, Overlay};
 use crate::inode::{Dentry, Ino, InodeBody, Kept, MountInode, StoredVersion, TOP};
 use crate::limits::VACATE_TIME;
 
@@ -219,7 +219,7 @@ impl Overlay {
         }
     }
 
-    /// Drops the files of a removed directory if none of them is worth keeping it for.
+    /// Drops the files of a removed directory if none of them is worth keeping it for. Git's settings are set aside.
     pub(super) fn drop_leftovers(&mut self, dir: Ino) {
         // This device's hooks do not go with the cluster's.
         if self.children(dir).next().is_some()
@@ -245,8 +245,34 @@ impl Overlay {
     fn drop_children(&mut self, dir: Ino) {
         for ino in Vec::from_iter(self.children(dir).map(|(_, ino)| ino)) {
             self.drop_children(ino);
+            self.set_aside_setting(ino);
             self.relocate(ino, None);
             self.settle(ino);
+        }
+    }
+
+    /// Has the next save copy an entry if it is one of this device's settings or hooks, which the cluster has never had.
+    fn set_aside_setting(&mut self, ino: Ino) {
+        let inode = &self.inodes[&ino];
+        let is_own = inode.live.kept == Some(Kept::Git)
+            && matches!(inode.body, InodeBody::Spooled(_) | InodeBody::Link(_));
+        // A bare repository that has lost `HEAD` is no longer known by its names.
+        let Some((dir, _)) = inode.live.git.filter(|_| is_own) else { return };
+        let way = self.ancestors(ino).take_while(|above| *above != dir);
+        let mut names = Vec::from_iter(way.filter_map(|step| Some(self.shown_at(step)?.name.clone())));
+        names.reverse();
+        if !names.first().is_some_and(|name| is_setting(name)) {
+            return;
+        }
+        let is_free =
+            |(other, _): &(Vec<String>, InodeBody)| !other.starts_with(&names) && !names.starts_with(other);
+        let known = self.dropped.settings.iter().position(|it| it.dir == dir && it.files.iter().all(is_free));
+        let (path, file) = (self.shown_path(dir), (names, inode.body.clone()));
+        if let Some(index) = known {
+            self.dropped.settings[index].files.push(file);
+        } else {
+            let name = path.rsplit('/').find(|name| !matches!(*name, "" | ".git")).unwrap_or("repository");
+            self.dropped.settings.push(GitSettings { dir, name: name.to_owned(), files: vec![file] });
         }
     }
 

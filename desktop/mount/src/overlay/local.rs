@@ -112,7 +112,7 @@ impl Overlay {
     pub fn spool(&mut self, ino: Ino, source: StoredVersion, copy: SpoolId, size: u64) -> bool {
         let is_current = self.get(ino).is_some_and(|inode| inode.root() == Some(source.root));
         if !is_current || !matches!(self.inodes[&ino].body, InodeBody::Stored(_)) {
-            self.garbage.push(copy);
+            self.dropped.spools.push(copy);
             return false;
         }
         self.edit(ino, |inode| (inode.body, inode.live.size) = (InodeBody::Spooled(copy), size));

@@ -168,6 +168,40 @@ fn gits_hooks_and_configuration_stay_on_their_device() {
     }
 }
 
+/// The paths of the files that the next save would set aside.
+fn set_aside(device: &Device) -> Vec<String> {
+    let mut paths = Vec::new();
+    for settings in &device.overlay.dropped.settings {
+        paths
+            .extend(settings.files.iter().map(|(names, _)| format!("{}/{}", settings.name, names.join("/"))));
+    }
+    paths.sort();
+    paths
+}
+
+#[test]
+fn the_settings_of_a_repository_are_set_aside_if_it_is_deleted_elsewhere() {
+    let base = "mkdir r; mkdir r/.git; write r/.git/HEAD h";
+    let own =
+        "mkdir r/.git/hooks; write r/.git/config c; write r/.git/hooks/h h; write r/.git/ORIG_HEAD o; push";
+    let (mut server, mut here, _) = start(base);
+    run(&mut here, &mut server, own);
+    server.apply(Op::Remove { path: Path::parse("/r").unwrap(), expect: Expect::Any, recursive: true });
+    while let Some(dir) = here.overlay.take_unexamined(true) {
+        here.overlay.examined(dir, false);
+    }
+    here.pull(&server);
+    assert_eq!(set_aside(&here), ["r/config", "r/hooks/h"]);
+    assert_eq!(here.show(&server), "");
+}
+
+#[test]
+fn nothing_is_set_aside_of_a_repository_that_is_deleted_here() {
+    let (mut server, mut here, _) = start("mkdir .git");
+    run(&mut here, &mut server, "write .git/config c; push; rm .git/config; rmdir .git; push; pull");
+    assert_eq!((server.show(false), set_aside(&here).len()), (String::new(), 0));
+}
+
 #[test]
 fn settings_from_an_earlier_release_come_back_to_their_author_only() {
     let (mut server, mut here, _) = start(GIT_SETTINGS);
