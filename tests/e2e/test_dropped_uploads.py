@@ -43,7 +43,8 @@ def test_aborted_parts_stop_their_sender_and_nobody_else(cluster, ann):
         try:
             s3.upload_part(**upload, PartNumber=1, Body=body)
         except ClientError as error:
-            assert "not finished" in str(error)
+            if "not finished" not in str(error):
+                raise
             return False
         finally:
             own.abort_multipart_upload(**upload)
