@@ -46,6 +46,7 @@ mod task;
 mod throttle;
 mod transfer;
 mod unfinished;
+mod upload_rooms;
 mod verify;
 mod write_times;
 

@@ -68,7 +68,7 @@ pub struct Blockserver {
     /// Each with the mark of its first sender.
     pub(crate) writes: SingleFlight<Option<SentMark>>,
     pub(crate) write_times: Mutex<crate::write_times::WriteTimes>,
-    pub(crate) upload_rooms: crate::unfinished::UploadRooms,
+    pub(crate) upload_rooms: crate::upload_rooms::UploadRooms,
     pub(crate) imports: SingleFlight<Outcome<Bytes>>,
     pub(crate) reads_in_flight: SharedReads,
     pub(crate) recent: RecentChunks,

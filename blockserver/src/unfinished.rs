@@ -1,61 +1,16 @@
 //! Has each chunk that somebody sends counted where its quota is kept, so that dropped uploads cannot fill the disks
 //! (decision 0090).
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
-
 use chunk::manifest::parse_node;
-use env::time::{Instant, now};
 use futures::future::{BoxFuture, FutureExt, ok};
 use net::Caller;
 use proto::block::{ChunkKind, PutChunk};
 use proto::quotas::{CountChunk, QuotaHolder, UploadedChunk};
 use proto::session_token::Represented;
-use types::{DeviceId, ErrorKind, Identity, NamespaceId, Principal, Result};
+use types::{ErrorKind, Principal, Result};
 
-use crate::limits::{UPLOAD_ROOM_COUNT_MAX, UPLOAD_ROOM_TIME};
 use crate::server::Blockserver;
-
-/// A caller, its device, whom it acts for, and the namespace that it names.
-type RoomKey = (Identity, Option<DeviceId>, Option<String>, Option<NamespaceId>);
-type Rooms = BTreeMap<RoomKey, (Instant, Option<u64>)>;
-
-/// What senders were last told that they may still send; `None` without a quota.
-#[derive(Debug, Default)]
-pub(crate) struct UploadRooms(Mutex<Rooms>);
-
-/// When a chunk is counted.
-enum Counting {
-    Never,
-    WhileStored,
-    First,
-}
-
-impl UploadRooms {
-    fn lock(&self) -> MutexGuard<'_, Rooms> {
-        self.0.lock().expect("lock poisoned")
-    }
-
-    fn take(&self, key: &RoomKey, size: u64) -> Counting {
-        match self.lock().get_mut(key) {
-            Some((since, None)) if since.elapsed() < UPLOAD_ROOM_TIME => Counting::Never,
-            Some((_, None)) => Counting::WhileStored,
-            Some((_, Some(room))) if *room >= size => {
-                *room -= size;
-                Counting::WhileStored
-            }
-            _ => Counting::First,
-        }
-    }
-
-    fn note(&self, key: RoomKey, answer: &Result<Option<u64>>) {
-        let mut rooms = self.lock();
-        if rooms.len() >= UPLOAD_ROOM_COUNT_MAX {
-            rooms.clear();
-        }
-        rooms.insert(key, (now(), *answer.as_ref().unwrap_or(&Some(0))));
-    }
-}
+use crate::upload_rooms::{Counting, RoomKey};
 
 /// Who pays for a chunk that is for no namespace in which its sender may write.
 fn own_holder(caller: &Caller) -> Option<QuotaHolder> {

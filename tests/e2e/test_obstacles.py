@@ -103,6 +103,8 @@ class Row:
     taken: str = "into/cherry"
     # It is meant to replace a file that has the name.
     replaces: bool = False
+    # It would remove the other file if that were Bob's, so it must name it and fail.
+    spares: bool = False
     # A command of Bob's that comes first.
     after: str = ""
     # Whether nothing is lost, however far it has come.
@@ -192,7 +194,7 @@ ROWS = {
     "restore": Row("restore {top}/gone", BACK, (QUOTA, NAME), taken="gone"),
     "restore --version": Row("restore {top}/apple --version 1", {"apple": has("apple", "old apple")}, (LOCK,)),
     "restore --ago": Row("restore {top} --ago 1h", AS_GIVEN, (QUOTA, LOCK), taken="gone", replaces=True),
-    "rewind": Row("rewind {top} --to {moment} --yes", AS_GIVEN, (QUOTA, LOCK), taken="into/cherry"),
+    "rewind": Row("rewind {top} --to {moment} --yes", AS_GIVEN, (QUOTA, LOCK), spares=True),
     "trash-restore": Row("trash restore {trashed}", BACK, (QUOTA, NAME), taken="gone"),
     "trash-empty": Row("trash empty {top} --yes", {"gone": lambda scene: not scene.ann.trash(scene.top)}, (HOLD,)),
     "pin": Row("pin {top}/apple", {"apple": Scene.is_pinned}),
@@ -346,10 +348,12 @@ def test_a_command_says_what_it_has_done(module_cluster, office, work, name, obs
 
     assert result.code in (0, 1, 4, 143), repr(result)
     assert not (result and left), f"it has succeeded without {left}: {result!r}"
-    if has_work and obstacle not in (CUT, KILL):
+    if obstacle == NAME and row.spares:
+        assert (result.code, left, row.taken in result) == (1, set(), True), repr(result)
+    elif has_work and obstacle not in (CUT, KILL):
         assert result or left, f"it has failed, although all is done: {result!r}"
         assert not (result and obstacle in (ACCESS, *row.stopped_by)), f"the obstacle stops it: {result!r}"
-    if has_work and not result:
+    if has_work and not result and not (obstacle == NAME and row.spares):
         check_words(result, name, obstacle, row.parts.keys(), left)
     if is_json:
         check_json(result)

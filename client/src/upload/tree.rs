@@ -28,9 +28,14 @@ use super::target_listing::TargetListing;
 use super::walk::{Found, SourceDir, examine_top};
 use super::{FileState, Uploader};
 use crate::limits::{LOSS_CHECK_TIMEOUT, SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
+use crate::mounts::mount_of;
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
-use shared::shared_folder;
 pub use survey::MirrorSurvey;
+
+/// The shared folder that a source directory goes into, if its target is one.
+fn shared_folder(entry: &SourceEntry, existing: Option<&Entry>) -> Option<NamespaceId> {
+    existing.and_then(mount_of).filter(|_| entry.kind() == Kind::Dir)
+}
 
 /// A source directory and its target.
 struct Visit {

@@ -29,10 +29,7 @@ pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit
 async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
     let Invocation { program, env, options, .. } = invocation;
     let session = async || invocation.session().await.map(patient);
-    let writer = async |target: &Path| {
-        let session = session().await?;
-        ended::check_target(&session, target).await.map(|()| session)
-    };
+    let writer = async |target: &Path| ended::check_target(session().await?, target).await;
     let reader = async |read| invocation.reader(read).await;
     if let Some(path) = local_path(&command) {
         sync::check_path(env, options, path)?;
@@ -43,16 +40,14 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             Box::pin(crate::mount::run(env, options, args, invocation.format)).await?
         }
         #[cfg(not(target_os = "linux"))]
-        Command::Mount { .. } => {
-            return Err(Failure::usage(Error::invalid("mount needs Linux: use `cloudsync sync` here")));
-        }
+        Command::Mount { .. } => return Err(misuse("mount needs Linux: use `cloudsync sync` here")),
         Command::Sync(args) => Box::pin(sync::run(env, options, args)).await?,
         Command::Put { paths, transfer, one_file_system, follow_links, allow_growing, allow_mass_delete } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let known = paths.sources.first().map(|first| known_files(env, first)).unwrap_or_default();
             let options = TransferOptions { known, one_file_system, follow_links, allow_growing, ..options };
-            let done =
-                files::put(&writer(&paths.target.path).await?, &paths, &options, allow_mass_delete).await;
+            let session = writer(&paths.target.path).await?;
+            let done = files::put(&session, &paths, &options, allow_mass_delete).await;
             options.known.save(&*env.disk, done.is_ok());
             done?
         }
@@ -96,7 +91,9 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             sync::at_path(&session().await?, &path, async |s, path| files::restore_past(s, path, ago).await)
                 .await?
         }
-        Command::Rewind(args) => files::rewind(&session().await?, &args).await?,
+        Command::Rewind(args) => {
+            files::rewind(&writer(&args.path.remote.clone().unwrap_or_default()).await?, &args).await?
+        }
         Command::Alarm(command) => files::alarm(&session().await?, command).await?,
         Command::Cp { recursive, version, paths } => {
             files::cp(&writer(&paths.target.path).await?, &paths, version, recursive).await?
@@ -116,9 +113,7 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         }
         Command::Du { quick, path, read } => files::du(&reader(read).await?, &path.path, quick).await?,
         Command::Doctor { config: Some(_), .. } => {
-            return Err(Failure::usage(Error::invalid(
-                "--config checks a node: install the full cloudsync program",
-            )));
+            return Err(misuse("--config checks a node: install the full cloudsync program"));
         }
         Command::Doctor { filesystem, .. } => {
             Box::pin(doctor::run(env, options, filesystem.as_deref())).await
@@ -151,9 +146,13 @@ fn patient(session: Session) -> Session {
     session
 }
 
+fn misuse(advice: &str) -> Failure {
+    Failure::usage(Error::invalid(advice))
+}
+
 fn refuse_stale_delete(options: &TransferOptions, read: ReadArgs) -> exit::Result<()> {
     if options.delete && read.stale_ok {
-        return Err(Failure::usage(Error::invalid("--delete needs a current listing: leave out --stale-ok")));
+        return Err(misuse("--delete needs a current listing: leave out --stale-ok"));
     }
     Ok(())
 }

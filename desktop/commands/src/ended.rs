@@ -29,7 +29,6 @@ pub fn sought_paths(command: &Command) -> Vec<Path> {
         | Command::Restore { path, .. }
         | Command::Share(ShareRequest { path, .. })
         | Command::Link(LinkCommand::Create { path, .. }) => Vec::from_iter(path.remote.clone()),
-        Command::Rewind(args) => Vec::from_iter(args.path.remote.clone()),
         Command::Locking(command) => Vec::from_iter(command.path().remote.clone()),
         Command::Mv { paths, .. } | Command::Cp { paths, .. } => all(&paths.sources),
         Command::Rm { paths, .. } => all(paths),
@@ -61,11 +60,11 @@ pub async fn explain(
     done
 }
 
-/// Refuses to create something where such a folder was: nobody else would get what is meant for its members.
-pub async fn check_target(session: &Session, target: &Path) -> Result<()> {
-    let Some(place) = former_place(session, std::slice::from_ref(target)).await? else { return Ok(()) };
+/// Refuses a change where such a folder was: what is meant for its members would reach nobody else.
+pub async fn check_target(session: Session, target: &Path) -> Result<Session> {
+    let Some(place) = former_place(&session, std::slice::from_ref(target)).await? else { return Ok(session) };
     Err(Error::denied(format!(
-        "{}: ask its owner, or make a private folder of that name with `cloudsync mkdir`",
+        "{}: ask its owner to share it again (`cloudsync mkdir` makes a private folder of that name)",
         has_ended(&place)
     )))
 }
@@ -76,7 +75,7 @@ fn has_ended(place: &Path) -> String {
 
 /// Where a folder was that held one of the paths, if nothing has taken its place and it is still out of reach.
 async fn former_place(session: &Session, paths: &[Path]) -> Result<Option<Path>> {
-    if !session.is_own_home() {
+    if !session.is_own_home() || paths.iter().all(Path::is_root) {
         return Ok(None);
     }
     let lost = match session.cluster.fetch_marks(session.login()?).await {

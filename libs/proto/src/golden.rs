@@ -231,17 +231,10 @@ fn messages_are_frozen() {
         material,
     });
     let ring = KeyRing { version: 3, key_count: 5, ring_key, tenant_keys: tenant_keys.collect() };
+    let (kind, receipts) = (ChunkKind::ManifestNode, vec![]);
+    let put_chunk = PutChunk { scope: SCOPE, id: CHUNK, kind, receipts, namespace: Some(NamespaceId(2)) };
     let lines = [
-        hex(
-            "put_chunk",
-            &PutChunk {
-                scope: SCOPE,
-                id: CHUNK,
-                kind: ChunkKind::ManifestNode,
-                receipts: vec![],
-                namespace: Some(NamespaceId(2)),
-            },
-        ),
+        hex("put_chunk", &put_chunk),
         hex("put_shard", &PutShard { disk: DiskId(3), key, meta, crc: 0xdead }),
         hex("get_shard", &get_shard),
         hex("list_dir", &list),

@@ -101,7 +101,7 @@ pub struct AccountUse {
 pub enum QuotaHolder {
     /// An account, for all that it owns.
     Account(Login),
-    /// A namespace.
+    /// A namespace, for what is stored in it alone.
     Folder(NamespaceId),
 }
 

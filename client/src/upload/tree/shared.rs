@@ -3,20 +3,12 @@
 use std::sync::Arc;
 
 use futures::future::{BoxFuture, FutureExt};
-use proto::namespace::{Entry, Kind};
-use types::{NamespaceId, Path, Result};
+use types::{Path, Result};
 
 use super::{Shared, Transfer, Visit};
-use crate::mounts::mount_of;
 use crate::transfer::{TransferOptions, TreeReport};
 use crate::upload::Uploader;
-use crate::upload::decide::SourceEntry;
 use crate::upload::target_listing::TargetListing;
-
-/// The shared folder that a source directory goes into, if its target is one.
-pub(super) fn shared_folder(entry: &SourceEntry, existing: Option<&Entry>) -> Option<NamespaceId> {
-    existing.and_then(mount_of).filter(|_| entry.kind() == Kind::Dir)
-}
 
 impl Uploader {
     /// Uploads a directory into a shared folder, under the rules of the directories above it.

@@ -11,8 +11,7 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use proto::namespace::{Entry, Kind};
 use types::{Name, Path, Result};
 
-use super::shared::shared_folder;
-use super::{UploadPage, Visit};
+use super::{UploadPage, Visit, shared_folder};
 use crate::limits::SOURCE_DIR_COUNT_MAX;
 use crate::mounts::mount_of;
 use crate::transfer::TransferOptions;

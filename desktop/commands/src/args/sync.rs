@@ -83,7 +83,7 @@ pub struct FolderBinding {
     /// Where the losing edit of a conflict goes; defaults to `list`
     #[arg(long, value_enum, value_name = "MODE", requires = "dir")]
     pub conflicts: Option<ConflictMode>,
-    /// Merge edits to different lines of a plain text file; defaults to `on`
+    /// Merge edits to different words of a plain text file; defaults to `on`
     #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true, requires = "dir")]
     pub merge: Option<Switch>,
     /// Which way changes travel; defaults to `both`

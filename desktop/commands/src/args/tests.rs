@@ -27,13 +27,11 @@ fn the_definition_is_sound() {
 }
 
 #[test]
-fn every_command_exists() {
+fn every_command_of_a_user_exists() {
     for line in [
         "login ann --cluster l --code 1 --password-stdin",
         "login --sso --cluster l",
         "login --sso --paste --device d",
-        "admin user link ann",
-        "admin user invite",
         "version --licenses",
         "share /p bob group/family --role editor --valid 30d --partly",
         "unshare /p",
@@ -83,7 +81,6 @@ fn every_command_exists() {
         "ls -lR /p -o json",
         "find",
         "find tax --in /p --kind pdf 2024",
-        "admin jobs --retry",
         "stat /p",
         "cat /p",
         "cat --range 0-9 /p",
@@ -100,13 +97,25 @@ fn every_command_exists() {
         "restore /p --version 7",
         "du",
         "du /p",
+        "renew --config n.toml",
+        "renew --config n.toml --token t",
+        "-o json --namespace team --credentials c --timeout 5 ls",
+    ] {
+        assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
+    }
+}
+
+#[test]
+fn every_admin_command_exists() {
+    for line in [
+        "admin user link ann",
+        "admin user invite",
+        "admin jobs --retry",
         "admin cluster status",
         "admin node list",
         "admin meta compare",
         "admin meta compare 3 -o json",
         "admin disk list -o json",
-        "renew --config n.toml",
-        "renew --config n.toml --token t",
         "admin token create --valid 2h",
         "admin token create --role meta --uses 5",
         "admin token create --role block",
@@ -123,7 +132,6 @@ fn every_command_exists() {
         "admin key list -o json",
         "admin key rotate",
         "admin key destroy 1 --yes",
-        "-o json --namespace team --credentials c --timeout 5 ls",
     ] {
         assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
     }

@@ -117,7 +117,7 @@ async fn a_shard_that_reads_well_again_is_served() {
             run.end();
             check_all_served(&store, &when).await;
             drop(store);
-            check_all_served(&run.store(&MemKv::new(2)).await, &when).await;
+            check_all_served(&*run.store(&MemKv::new(2)).await, &when).await;
         }
     }
 }

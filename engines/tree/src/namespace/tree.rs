@@ -269,6 +269,10 @@ impl<'a, 'b> Tree<'a, 'b> {
             let last = depth + 1 == path.names().len();
             let found = if exists { self.dirent(dir, name)? } else { None };
             dir = match found {
+                Some(row) if row.kind != Kind::Dir && last => {
+                    let taken = Error::invalid(format!("{path} already exists as a file, not a directory"));
+                    return refuse(taken.because(types::reason::name_taken(&path)));
+                }
                 Some(row) if row.kind != Kind::Dir => return Err(not_a_directory(path)),
                 Some(_) if last && !parents => {
                     return refuse(
