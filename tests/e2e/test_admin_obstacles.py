@@ -170,7 +170,7 @@ ROWS = {
     ),
     "team-rename": Row(
         "team rename team-{n} {n}-2",
-        (shows("team list", name="{n}-2"), lambda scene: not has_team(scene)),
+        (lacks("team list", name="{n}"), lambda scene: f"{scene.name}-2" in scene.ann.web.names("/")),
         ("admin team create {n} --editor ann",),
         taken_by="admin team create {n}-2",
         advice="again",
