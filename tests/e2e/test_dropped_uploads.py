@@ -7,6 +7,7 @@ import pytest
 from botocore import UNSIGNED
 from botocore.exceptions import ClientError
 
+from harness.dav import Dav
 from harness.s3 import announced_gateway, begin_upload, new_bucket
 from harness.twins import Person, link
 from harness.web_api import Browser, Upload, expect
@@ -73,3 +74,10 @@ def test_dropped_uploads_stop_links_and_then_every_protocol_of_the_owner(cluster
     assert count_until_refused(lambda body: drop(ann.web, "", body)) in COUNTS
     (work / "file").write_bytes(os.urandom(SIZE))
     assert "not finished" in ann.cli.refusal("put", work / "file", "/file")
+
+
+def test_refused_bodies_of_unknown_size_lock_nobody_out(ann):
+    dav = Dav.of(ann.web)
+    for _ in range(6):
+        expect(dav("PUT", "/film", iter([os.urandom(17 * 2**20)])), 507)
+    expect(dav("PUT", "/note", os.urandom(SIZE)), 201)

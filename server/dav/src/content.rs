@@ -110,6 +110,12 @@ pub async fn check_early(request: &DavRequest, target: &DavTarget, size: u64) ->
     Ok(request.visitor.space(volume.id()).uploader.check_quota(size, replaced).await?)
 }
 
+/// A number that grows whenever a body of unknown size is due for a check. Early ones keep a small quota's refused uploads
+/// small, since they count as unfinished.
+fn quota_checks(size: u64) -> (Option<u32>, u64) {
+    ((size / DAV_SMALL_BODY_SIZE).checked_ilog2(), size / DAV_QUOTA_CHECK_SIZE)
+}
+
 /// Stores a whole body without committing it, for a file of about `whole` bytes that replaces `replaced` bytes.
 pub async fn receive(
     request: &DavRequest,
@@ -123,7 +129,7 @@ pub async fn receive(
             let cut_off = |e: Error| Error::invalid(e.message());
             let Some(bytes) = body.try_next().await.map_err(cut_off)? else { return Ok::<_, Error>(None) };
             let after = before + bytes.len() as u64;
-            if after > size.unwrap_or(0) && after / DAV_QUOTA_CHECK_SIZE > before / DAV_QUOTA_CHECK_SIZE {
+            if after > size.unwrap_or(0) && quota_checks(after) > quota_checks(before) {
                 space.uploader.check_quota(after, replaced).await?;
             }
             Ok(Some((bytes, (body, after))))

@@ -22,7 +22,7 @@ pub const DAV_CONDITION_COUNT_MAX: usize = 100;
 pub const DAV_WRITE_SIZE: usize = 64 * KIB;
 /// A body up to this size costs less to receive than to check in advance.
 pub const DAV_SMALL_BODY_SIZE: u64 = MIB as u64;
-/// A body of unknown size is checked against the quota whenever it has grown by this much.
+/// A body of unknown size is checked against the quota whenever it has doubled, or grown by this much.
 pub const DAV_QUOTA_CHECK_SIZE: u64 = 16 * MIB as u64;
 /// How often an upload's conditions are evaluated if other writers keep coming first.
 pub const DAV_ATTEMPT_COUNT: u32 = 4;
