@@ -29,7 +29,7 @@ impl Namespace {
     pub async fn bring_back_from(&self, path: &Path, dir: &Path, removed: Seq) -> Result<Done> {
         let ops = match path == dir {
             true => vec![Op::RestoreRemoved { removed, target: None }],
-            false => self.extraction(path, dir, removed, self.stat(dir).await?.is_some())?,
+            false => self.extraction(path, (dir, &[]), removed, self.stat(dir).await?.is_some())?,
         };
         outcome(self.apply_all(Mode::Atomic, ops).await?)
     }
@@ -47,16 +47,17 @@ impl Namespace {
         }
     }
 
-    /// The changes that take `path` out of the directory that was removed from `dir`.
+    /// The changes that take `path` out of the directory that was removed from `dir`. `folders` are that one and those
+    /// between the two, whose permissions the new ones get.
     pub(crate) fn extraction(
         &self,
         path: &Path,
-        dir: &Path,
+        (dir, folders): (&Path, &[Entry]),
         removed: Seq,
         is_occupied: bool,
     ) -> Result<Vec<Op>> {
         let state = (is_occupied, Nanos::from(self.env().clock.wall()));
-        Ok(extraction_ops(path, dir, removed, state, self.spare_names(dir)?))
+        Ok(extraction_ops(path, (dir, folders), removed, state, self.spare_names(dir)?))
     }
 
     /// Two unused sibling names of a directory, for temporary use within a batch.
@@ -77,7 +78,7 @@ pub(crate) fn outcome(results: Vec<Result<Done>>) -> Result<Done> {
 /// again. `is_occupied` means that another directory now has its path.
 fn extraction_ops(
     path: &Path,
-    dir: &Path,
+    (dir, folders): (&Path, &[Entry]),
     removed: Seq,
     (is_occupied, now): (bool, Nanos),
     [held, back]: [Path; 2],
@@ -92,6 +93,15 @@ fn extraction_ops(
     ops.push(rename(path, &back));
     ops.push(Op::Remove { path: dir.clone(), expect: Expect::Any, recursive: true });
     ops.extend(is_occupied.then(|| rename(&held, dir)));
+    for (depth, folder) in (dir.names().len()..).zip(folders) {
+        if folder.is_dir()
+            && folder.attributes.mode.is_some()
+            && let Ok(path) = Path::try_from(path.names()[..depth].to_vec())
+        {
+            let attributes = Attributes { modified: now, ..folder.attributes.clone() };
+            ops.push(Op::Mkdir { path, parents: true, attributes });
+        }
+    }
     let above = path.split_last().map(|(above, _)| above);
     ops.extend(above.map(|path| Op::Mkdir { path, parents: true, attributes: Attributes::at(now) }));
     ops.push(rename(&back, path));
@@ -106,7 +116,7 @@ mod tests {
     fn check(is_occupied: bool, want: &[&str]) {
         let path = |text: &str| Path::parse(text).unwrap();
         let spare = [path("/held"), path("/back")];
-        let ops = extraction_ops(&path("/d/e/f"), &path("/d"), Seq(7), (is_occupied, Nanos(1)), spare);
+        let ops = extraction_ops(&path("/d/e/f"), (&path("/d"), &[]), Seq(7), (is_occupied, Nanos(1)), spare);
         let shown: Vec<String> = ops
             .iter()
             .map(|op| match op {

@@ -174,6 +174,16 @@ def test_a_change_of_permissions_is_made_or_named(admin, work):
     assert admin.json("stat", "/modes/run")["mode"] == "0644"
 
 
+def test_a_file_returns_from_a_deleted_folder_with_the_permissions_above_it(admin, work):
+    write(work / "shut/inner/note", "text")
+    (work / "shut").chmod(0o700)
+    (work / "shut/inner").chmod(0o750)
+    admin("put", "shut", "/shut")
+    admin("rm", "-r", "/shut")
+    admin("restore", "/shut/inner/note")
+    assert [admin.json("stat", path)["mode"] for path in ("/shut", "/shut/inner")] == ["0700", "0750"]
+
+
 def test_a_restore_to_an_earlier_time_names_the_permissions_that_it_leaves(running_cluster, work):
     cyd, dee = (running_cluster.user(login).within(work) for login in ("cyd", "dee"))
     script = write(work / "given/run", "one", 0o644)

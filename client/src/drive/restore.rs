@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use env::mutant::Mutant;
 use proto::drive::Leaving;
-use proto::namespace::{Done, Expect, Mode, Op};
+use proto::namespace::{Done, Entry, Expect, Mode, Op};
 use types::{Error, ErrorKind, Name, Path, Result, Seq};
 
 use super::trash::{Merge, Place, Source, named_by};
@@ -67,8 +67,8 @@ impl Drive {
             holders.extend(path.is_within(&row.path).then_some(row));
         }
         for row in holders {
-            if restorer.holds(&row, path).await? {
-                return restorer.extract(&row, path).await;
+            if let Some(folders) = restorer.folders_above(&row, path).await? {
+                return restorer.extract(&row, path, &folders).await;
             }
         }
         Err(Error::not_found(format!("the trash has no entry removed from {path}")))
@@ -268,8 +268,9 @@ impl TrashRestorer<'_> {
         Ok(())
     }
 
-    /// Whether a deleted folder has an entry that was at a path.
-    async fn holds(&self, row: &TrashRow, path: &Path) -> Result<bool> {
+    /// A deleted folder and those in it that lead to the entry that was at a path; `None` if it has no such entry.
+    async fn folders_above(&self, row: &TrashRow, path: &Path) -> Result<Option<Vec<Entry>>> {
+        let mut folders = Vec::new();
         let (mut entry, mut dir, mut shared) = (row.removed.entry.clone(), Path::root(), None);
         for name in &path.names()[row.path.names().len()..] {
             if let Some(id) = entry.mount() {
@@ -284,14 +285,15 @@ impl TrashRestorer<'_> {
                 }
                 _ => None,
             };
-            let Some(found) = found else { return Ok(false) };
-            (entry, dir) = (found, inner);
+            let Some(found) = found else { return Ok(None) };
+            folders.push(std::mem::replace(&mut entry, found));
+            dir = inner;
         }
-        Ok(true)
+        Ok(Some(folders))
     }
 
     /// Takes one entry out of a deleted folder, and leaves the rest in the trash. Within one volume that is one command.
-    async fn extract(&self, row: &TrashRow, path: &Path) -> Result<Done> {
+    async fn extract(&self, row: &TrashRow, path: &Path, folders: &[Entry]) -> Result<Done> {
         let drive = self.drive;
         let (volume, inner) = drive.resolve_entry(&row.path).await?;
         let occupant = volume.stat(&inner).await?;
@@ -311,12 +313,12 @@ impl TrashRestorer<'_> {
         }
         if volume.id() == row.volume && !volumes.mounts.iter().any(is_inside) {
             let wanted = inner.concat(&path.below(&row.path).expect("the row holds the path"))?;
-            let ops = volume.extraction(&wanted, &inner, row.removed.seq, occupant.is_some())?;
+            let ops = volume.extraction(&wanted, (&inner, folders), row.removed.seq, occupant.is_some())?;
             let results = volume.apply_all(Mode::Atomic, ops).await?;
             return crate::restore::outcome(results);
         }
         let mut last = None;
-        for op in drive.top.extraction(path, &row.path, row.removed.seq, occupant.is_some())? {
+        for op in drive.top.extraction(path, (&row.path, folders), row.removed.seq, occupant.is_some())? {
             let change = match op {
                 Op::RestoreRemoved { .. } => {
                     self.route_to(row, (volume.clone(), inner.clone()), &row.path).await
