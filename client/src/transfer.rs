@@ -11,7 +11,7 @@ use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
 use proto::namespace::{Attributes, Kind};
-use types::{Error, Nanos};
+use types::{Error, NamespaceId, Nanos, Path};
 
 use crate::limits::TRANSFER_FAILURE_COUNT_MAX;
 
@@ -51,6 +51,8 @@ pub struct TransferOptions {
     pub follow_links: bool,
     /// For uploads: store a growing file up to its size when reading began.
     pub allow_growing: bool,
+    /// For uploads: the places at which nothing may be created, each with the reason.
+    pub barred: Vec<(NamespaceId, Path, Error)>,
 }
 
 /// A change to a target entry.

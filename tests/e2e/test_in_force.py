@@ -6,6 +6,7 @@ import pytest
 
 from harness import eventually
 from harness.mailbox import Mailbox
+from harness.trees import write
 from harness.twins import Person, done, link, share
 from harness.web_api import Browser, expect, link_prefix
 
@@ -66,7 +67,10 @@ def test_commands_say_that_access_has_ended_and_put_nothing_in_the_folders_place
     ann.cli("unshare", top, "bob")
     eventually(lambda: top[1:] not in bob.web.names("/"))
     (work / "report").write_text("for the team")
+    write(work / "all" / top[1:] / "report", "for the team")
+    write(work / "all" / "own", "Bob's")
     bob.cli("put", work / "report", "/report")
+    bob.cli("put", work / "all", "/copy")
     for command in (
         ("ls", top),
         ("rm", f"{top}/a", f"{top}/b"),
@@ -74,9 +78,12 @@ def test_commands_say_that_access_has_ended_and_put_nothing_in_the_folders_place
         ("put", work / "report", f"{top}/"),
         ("mv", "/report", top),
         ("mkdir", "-p", f"{top}/sub"),
+        ("put", work / "all", "/"),
+        ("put", work / "all" / top[1:], work / "report", "/"),
+        ("cp", "-r", f"/copy{top}", "/"),
     ):
         assert f"your access to {top} has ended" in bob.cli.refusal(*command)
-    assert top[1:] not in bob.web.names("/")
+    assert {top[1:], "own"} & set(bob.web.names("/")) == {"own"}, "put stores the rest"
     bob.cli("mkdir", top)
     bob.cli("mv", "/report", top)
     assert "access" not in bob.cli.refusal("ls", f"{top}/a")

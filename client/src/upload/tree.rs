@@ -330,6 +330,10 @@ impl<'a> Transfer<'a> {
         entry: SourceEntry,
         existing: Option<Entry>,
     ) -> Result<Option<Visit>> {
+        let here = self.uploader.namespace.id();
+        if let Some((.., why)) = self.options.barred.iter().find(|(id, at, _)| (*id, at) == (here, &target)) {
+            return Err(why.clone());
+        }
         let decision = decide(&entry, existing.as_ref(), &self.options)?;
         let (kind, size) = (entry.kind(), if entry.metadata.is_file() { entry.metadata.size } else { 0 });
         if kind == Kind::File {

@@ -1,10 +1,12 @@
 //! Runs the commands that need no server code.
 
+use std::time::Duration;
+
 use client::TransferOptions;
 use device::Session;
 use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
-use types::{Error, Path};
+use types::{Error, Path, VersionId};
 
 use crate::args::{Command, LinkCommand, ReadArgs, Remote, RemoteOrLocal, ShareRequest};
 use crate::exit::{self, Failure};
@@ -29,7 +31,7 @@ pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit
 async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
     let Invocation { program, env, options, .. } = invocation;
     let session = async || invocation.session().await.map(patient);
-    let writer = async |target: &Path| ended::check_target(session().await?, target).await;
+    let writer = async |targets: &[Path]| ended::check_targets(session().await?, targets).await;
     let reader = async |read| invocation.reader(read).await;
     if let Some(path) = local_path(&command) {
         sync::check_path(env, options, path)?;
@@ -45,8 +47,10 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Put { paths, transfer, one_file_system, follow_links, allow_growing, allow_mass_delete } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let known = paths.sources.first().map(|first| known_files(env, first)).unwrap_or_default();
-            let options = TransferOptions { known, one_file_system, follow_links, allow_growing, ..options };
-            let session = writer(&paths.target.path).await?;
+            let session = session().await?;
+            let barred = ended::barred_below(&session, &paths.target.path).await?;
+            let options =
+                TransferOptions { known, one_file_system, follow_links, allow_growing, barred, ..options };
             let done = files::put(&session, &paths, &options, allow_mass_delete).await;
             options.known.save(&*env.disk, done.is_ok());
             done?
@@ -78,27 +82,25 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         }
         Command::Mkdir { parents, path: Remote { path, .. } } => {
             let above = path.split_last().map(|(above, _)| above).unwrap_or_default();
-            files::mkdir(&writer(&above).await?, &path, parents).await?
+            files::mkdir(&writer(&[above]).await?, &path, parents).await?
         }
-        Command::Mv { force, paths } => files::mv(&writer(&paths.target.path).await?, &paths, force).await?,
+        Command::Mv { force, paths } => {
+            files::mv(&writer(&ended::targets_of(&paths)).await?, &paths, force).await?
+        }
         Command::Rm { recursive, paths } => files::rm(&session().await?, &paths, recursive).await?,
         Command::History { path, read } => sync::at_path(&reader(read).await?, &path, files::history).await?,
-        Command::Restore { version, ago: None, path } => {
-            sync::at_path(&session().await?, &path, async |s, path| files::restore(s, path, version).await)
+        Command::Restore { version, ago, path } => {
+            sync::at_path(&session().await?, &path, async |s, path| restore(s, path, version, ago).await)
                 .await?
         }
-        Command::Restore { ago: Some(ago), path, .. } => {
-            sync::at_path(&session().await?, &path, async |s, path| files::restore_past(s, path, ago).await)
-                .await?
-        }
-        Command::Rewind(args) => {
-            files::rewind(&writer(&args.path.remote.clone().unwrap_or_default()).await?, &args).await?
-        }
+        Command::Rewind(args) => files::rewind(&writer(args.path.remote.as_slice()).await?, &args).await?,
         Command::Alarm(command) => files::alarm(&session().await?, command).await?,
         Command::Cp { recursive, version, paths } => {
-            files::cp(&writer(&paths.target.path).await?, &paths, version, recursive).await?
+            files::cp(&writer(&ended::targets_of(&paths)).await?, &paths, version, recursive).await?
         }
-        Command::Ln { text, path } => files::ln(&writer(&path.path).await?, &text, &path.path).await?,
+        Command::Ln { text, path } => {
+            files::ln(&writer(std::slice::from_ref(&path.path)).await?, &text, &path.path).await?
+        }
         Command::Locking(command) => {
             sync::at_path(&session().await?, command.path(), async |s, path| {
                 files::lock(s, &command, path).await
@@ -124,6 +126,18 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         Command::Version { licenses } => version(licenses.then_some(program.licences)),
         command => people::run(&session().await?, command).await?,
     })
+}
+
+async fn restore(
+    session: &Session,
+    path: &Path,
+    version: Option<VersionId>,
+    ago: Option<Duration>,
+) -> types::Result<Outcome> {
+    match ago {
+        Some(ago) => files::restore_past(session, path, ago).await,
+        None => files::restore(session, path, version).await,
+    }
 }
 
 /// The argument that may be a path in a synced folder.

@@ -2,9 +2,11 @@
 
 use client::Namespace;
 use device::Session;
-use types::{Error, ErrorKind, Path, Result, printable};
+use types::{Error, ErrorKind, NamespaceId, Path, Result, printable};
 
-use crate::args::{Command, LinkCommand, Remote, RetainCommand, ShareRequest, Trash, UnshareRequest};
+use crate::args::{
+    Command, LinkCommand, PathList, Remote, RetainCommand, ShareRequest, Trash, UnshareRequest,
+};
 use crate::exit;
 use crate::invocation::Invocation;
 use crate::output::Outcome;
@@ -61,39 +63,71 @@ pub async fn explain(
 }
 
 /// Refuses a change where such a folder was: what is meant for its members would reach nobody else.
-pub async fn check_target(session: Session, target: &Path) -> Result<Session> {
-    let Some(place) = former_place(&session, std::slice::from_ref(target)).await? else { return Ok(session) };
-    Err(Error::denied(format!(
-        "{}: ask its owner to share it again (`cloudsync mkdir` makes a private folder of that name)",
-        has_ended(&place)
-    )))
+pub async fn check_targets(session: Session, targets: &[Path]) -> Result<Session> {
+    former_place(&session, targets).await?.map_or(Ok(session), |place| Err(refusal(&place)))
+}
+
+/// The paths that `mv` or `cp` may create.
+pub fn targets_of(PathList { sources, target }: &PathList<Remote>) -> Vec<Path> {
+    let inside =
+        sources.iter().filter_map(|source| target.path.join(source.path.names().last()?.clone()).ok());
+    inside.chain([target.path.clone()]).collect()
+}
+
+/// Like [`check_targets`] for `put`. Returns the former places below its target, which it must leave out.
+pub async fn barred_below(session: &Session, target: &Path) -> Result<Vec<(NamespaceId, Path, Error)>> {
+    let mut barred = Vec::new();
+    for place in former_places(session, |place| place.is_within(target) || target.is_within(place)).await? {
+        let why = refusal(&place);
+        if target.is_within(&place) {
+            return Err(why);
+        }
+        barred.push((session.namespace_id().await?, place, why));
+    }
+    Ok(barred)
 }
 
 fn has_ended(place: &Path) -> String {
     format!("your access to {} has ended", printable(place.to_string()))
 }
 
-/// Where a folder was that held one of the paths, if nothing has taken its place and it is still out of reach.
+fn refusal(place: &Path) -> Error {
+    Error::denied(format!(
+        "{}: ask its owner to share it again (`cloudsync mkdir` makes a private folder of that name)",
+        has_ended(place)
+    ))
+}
+
+/// Where such a folder was that held one of the paths.
 async fn former_place(session: &Session, paths: &[Path]) -> Result<Option<Path>> {
-    if !session.is_own_home() || paths.iter().all(Path::is_root) {
+    if paths.iter().all(Path::is_root) {
         return Ok(None);
+    }
+    Ok(former_places(session, |place| paths.iter().any(|path| path.is_within(place))).await?.pop())
+}
+
+/// The places of lost folders that nothing has taken since, while those are still out of reach.
+async fn former_places(session: &Session, is_wanted: impl Fn(&Path) -> bool) -> Result<Vec<Path>> {
+    if !session.is_own_home() {
+        return Ok(Vec::new());
     }
     let lost = match session.cluster.fetch_marks(session.login()?).await {
         // A narrow credential may not ask.
-        Err(e) if !e.is_transient() => return Ok(None),
+        Err(e) if !e.is_transient() => Vec::new(),
         marks => marks?.lost,
     };
-    for (folder, place) in
-        lost.into_iter().filter(|(_, place)| paths.iter().any(|path| path.is_within(place)))
-    {
-        if session.drive().await?.stat(&place).await?.is_some() {
-            continue;
+    let mut places = Vec::new();
+    for (folder, place) in lost.into_iter().filter(|(_, place)| is_wanted(place)) {
+        match session.drive().await?.stat(&place).await {
+            Err(e) if e.is_transient() => return Err(e),
+            Ok(None) => {}
+            _ => continue,
         }
         match Namespace::of(session.cluster.clone(), folder).fetch_namespace().await {
             Err(e) if e.is_transient() => return Err(e),
-            Err(_) => return Ok(Some(place)),
+            Err(_) => places.push(place),
             Ok(_) => {}
         }
     }
-    Ok(None)
+    Ok(places)
 }
