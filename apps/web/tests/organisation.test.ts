@@ -153,6 +153,8 @@ test('a team folder appears in the files of a group, whose name people choose', 
     await sile.goto('/files');
     await row(sile, name).waitFor();
   }
+  await row(sile, 'Customers').dblclick();
+  await row(sile, 'Offers').waitFor();
 });
 
 test('a guest is invited, and the administrator sees by whom', async () => {
