@@ -200,6 +200,7 @@ test('a tap in the trash selects, and restores nothing', async () => {
 
 test('Back closes the sheet of versions, and stays in the folder', async () => {
   const { api, home } = await cluster.addPerson('ann');
+  await home.mkdir('/Work');
   await home.write('/Work/plan.txt', 'one');
   await openInstalled(page, api);
   await page.getByRole('link', { name: 'Work' }).tap();

@@ -39,17 +39,17 @@ export function Dialog({ title, onClose, isWide = false, isPanel = false, childr
     };
   }, [isPanel]);
   useEffect(() => {
-    // A panel that covers the page looks like a page of its own, so Back closes it. Older browsers cannot tell us.
-    if (!isPanel || typeof navigation === 'undefined') return;
+    // A sheet that covers a phone's page looks like a page of its own, so Back closes it, if the browser tells us.
+    if (!(isPanel || isWide) || typeof navigation === 'undefined') return;
     const closeInstead = (event: NavigateEvent) => {
       if (event.navigationType !== 'traverse' || !event.cancelable) return;
-      if (!dialog.current?.matches(':modal')) return;
+      if (matchMedia(WIDE).matches) return;
       event.preventDefault();
       onClose();
     };
     navigation.addEventListener('navigate', closeInstead);
     return () => navigation.removeEventListener('navigate', closeInstead);
-  }, [isPanel, onClose]);
+  }, [isPanel, isWide, onClose]);
   const closeOutside = (event: MouseEvent) => {
     if (event.target === dialog.current && dialog.current.matches(':modal')) onClose();
   };
