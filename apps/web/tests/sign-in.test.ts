@@ -144,7 +144,7 @@ test('a new address counts once the mailed link is opened by its account', async
   mailbox.isRefusing = true;
   await page.getByLabel('Email').fill(address);
   await page.keyboard.press('Enter');
-  await page.getByText('The email could not be sent.').waitFor();
+  await page.getByText('The mail server has refused this email.').waitFor();
   await screenshot(page, 'address-refused');
   expect(await page.getByText('A link was sent').count()).toBe(0);
   mailbox.isRefusing = false;
