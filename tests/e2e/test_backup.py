@@ -68,8 +68,9 @@ def test_a_backup_restores_all_metadata(cluster, baseline, work, files):
     admin("put", ROOT / "README.md", "/more/5")
     with baseline.load("backup"):
         assert admin.json("admin", "backup", "create", "backups"), "a backup is made and verified"
-    assert admin("admin", "backup", "create", "backups"), "a second backup is made while the cluster is idle"
+    # A backup is audited after its snapshot, so it lacks its own entries.
     before = contents(cluster)
+    assert admin("admin", "backup", "create", "backups"), "a second backup is made while the cluster is idle"
     assert len(admin("admin", "backup", "list", "backups").text.splitlines()) == 3, "both are listed"
     check_damaged_backups(cluster)
 
