@@ -19,12 +19,19 @@ impl Uploader {
     ) -> bool {
         let looks_equal =
             found.size == stored.size && is_same_mtime(found.modified, stored.attributes.modified);
-        if !(found.is_file() && stored.kind == Kind::File && looks_equal) {
-            return false;
-        }
-        if known.has(&found, &stored.content_root) {
-            return true;
-        }
+        found.is_file()
+            && stored.kind == Kind::File
+            && looks_equal
+            && (known.has(&found, &stored.content_root)
+                || Box::pin(self.read_and_compare(known, (source, found), stored)).await)
+    }
+
+    async fn read_and_compare(
+        &self,
+        known: &KnownFiles,
+        (source, found): (&LocalPath, Metadata),
+        stored: &Entry,
+    ) -> bool {
         let (source, _file_permit) = (source.to_owned(), self.file_permit().await);
         let read = self.cluster.env.disk.submit(move |disk| root_of_file(disk, &source)).await;
         let is_same = read.is_ok_and(|(root, after)| root == stored.content_root && after == found);
