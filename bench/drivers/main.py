@@ -14,6 +14,7 @@ import archive_rate
 import browser
 import builds
 import certainty
+import crossing
 import devices
 import directory
 import distance
@@ -48,6 +49,7 @@ DRIVERS = {
     "distance": distance.run,
     "idle": office.run_idle,
     "drive": drive.run,
+    "crossing": crossing.run,
     "recovery": recovery.run,
     "archive-rate": archive_rate.run,
     "archive-memory": archive_memory.run,

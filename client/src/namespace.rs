@@ -23,7 +23,9 @@ use types::limits::{
     BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LIST_PAGE_COUNT_MAX, MIB,
     TRASH_PAGE_COUNT_MAX,
 };
-use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId};
+use types::{
+    Error, ErrorCause, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId,
+};
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
@@ -439,8 +441,8 @@ async fn write_namespace(
     let count = ops.len();
     let write = WriteNamespace { namespace, request, mode, ops };
     let mut written = match access {
-        Some(seen) => cluster.ask(namespace.slot(), &WriteSeen { seen, write }).await?,
-        None => cluster.ask(namespace.slot(), &write).await?,
+        Some(seen) => ask_until_done(cluster, namespace, &WriteSeen { seen, write }).await?,
+        None => ask_until_done(cluster, namespace, &write).await?,
     };
     seen.fetch_max(written.seq.0, Ordering::Relaxed);
     if written.results.len() != count {
@@ -448,6 +450,16 @@ async fn write_namespace(
     }
     written.results.drain(..usize::from(!tokens.is_empty()));
     Ok(written.results)
+}
+
+/// Repeats a write for as long as the move that it has started is running. The cluster waits before it says so.
+async fn ask_until_done<Q: Call>(cluster: &Cluster, namespace: NamespaceId, write: &Q) -> Result<Q::Answer> {
+    loop {
+        match cluster.ask(namespace.slot(), write).await {
+            Err(e) if e.finer_cause() == Some(ErrorCause::MoveIsRunning) => {}
+            answer => return answer,
+        }
+    }
 }
 
 /// The results of an atomic batch, or the refusal that stopped it.

@@ -222,7 +222,9 @@ impl Cluster {
         let mut all = RosterReport::default();
         for roster in rosters {
             let plan = RosterPlan::new(roster, &self.read_roster(roster.feed, roster.tenant).await?)?;
-            let report = if applies { self.apply_roster(plan).await? } else { plan.preview() };
+            let mut report = if applies { self.apply_roster(plan).await? } else { plan.preview() };
+            Box::pin(self.follow_listed_groups(roster, &mut report, applies)).await;
+            all.memberships.extend(report.memberships);
             all.created.extend(report.created);
             all.changed.extend(report.changed);
             all.disabled.extend(report.disabled);

@@ -53,6 +53,7 @@ export interface Alarm {
   text: string;
   since: number;
   needs_other_device: boolean;
+  awaits_others: boolean;
 }
 
 export interface Lock {

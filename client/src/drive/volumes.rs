@@ -39,6 +39,8 @@ pub struct Volumes {
     pub mounts: Vec<DriveMount>,
     /// The top is a bucket of objects, which has no folders.
     pub is_bucket: bool,
+    /// The top is a folder that has become the caller's drive.
+    pub is_own_drive: bool,
 }
 
 impl Volumes {
@@ -184,6 +186,7 @@ impl Drive {
                 nested: Vec::new(),
                 mounts: Vec::new(),
                 is_bucket: true,
+                is_own_drive: false,
             });
         };
         let volume = |mount: &DriveMount| {
@@ -203,6 +206,7 @@ impl Drive {
             nested,
             mounts: page.mounts,
             is_bucket: false,
+            is_own_drive: page.is_own_drive,
         })
     }
 }
@@ -227,6 +231,7 @@ mod tests {
             nested: (2..30_000).map(volume).collect(),
             mounts: Vec::new(),
             is_bucket: false,
+            is_own_drive: false,
         };
         let named =
             |id| Vec::from_iter(volumes.named_by(id, volume(1).id).map(|(volume, seq)| (volume.id, seq)));

@@ -19,6 +19,7 @@ mod report;
 mod routes;
 mod rules;
 mod share;
+mod teams;
 mod webhook;
 
 use device::Session;
@@ -31,7 +32,8 @@ use ask::{ask, prompt_hidden};
 pub use self::rules::rules;
 pub use accounts::{audit, audit_listing, break_glass, tenant, user};
 pub use login::login;
-pub use organisation::{directory, links, service, team};
+pub use organisation::{directory, links, service};
+pub use teams::team;
 
 use crate::args::{CodesCommand, Command, PasswordArgs};
 use crate::exit::{self, Failure};

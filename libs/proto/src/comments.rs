@@ -3,10 +3,10 @@
 
 use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
-use types::{ChunkId, InodeId, Login, Millis, NamespaceId, Result};
+use types::{InodeId, Login, Millis, NamespaceId, Result};
 
 use crate::files::{FileAccess, FindFile};
-use crate::seal::{ClusterSecret, Mac, check};
+use crate::seal::Mac;
 
 /// A comment. `T` is its [`CommentBody`], sealed while it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,28 +37,9 @@ impl<T> Comment<T> {
     }
 }
 
-/// Proof that a file with a certain content has a comment. It lets a copy adopt the comment with its author and times.
+/// What let a client bring a comment to a copy. It is only in logs from before level 17.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CommentProof(#[serde(with = "serde_bytes")] Mac);
-
-impl CommentProof {
-    /// Vouches for a comment.
-    pub fn new(secret: &ClusterSecret, content: ChunkId, comment: &Comment<CommentBody>) -> Self {
-        Self(secret.mac(&[b"comment", &crate::encode_plain(&(content, comment))]))
-    }
-
-    /// `Denied` unless it was made for this content and this comment.
-    pub fn check(
-        self,
-        secret: &ClusterSecret,
-        content: ChunkId,
-        comment: &Comment<CommentBody>,
-    ) -> Result<()> {
-        check(Self::new(secret, content, comment).0, self.0, || {
-            "this comment is about another file".to_owned()
-        })
-    }
-}
+pub struct CommentProof(#[serde(with = "serde_bytes")] pub(crate) Mac);
 
 /// What a comment says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,9 +73,7 @@ pub struct CommentList {
     /// The file, and what the caller may do.
     pub access: FileAccess,
     /// Oldest first.
-    pub comments: Vec<(Comment<CommentBody>, CommentProof)>,
-    /// The file lacks edits that its live document has stored.
-    pub is_being_edited: bool,
+    pub comments: Vec<Comment<CommentBody>>,
 }
 
 /// Adds, changes or removes a comment.
@@ -119,7 +98,7 @@ pub enum CommentChange<T> {
     Resolve(bool),
     /// Removes it, and the thread that it starts. For its author and for managers.
     Remove,
-    /// Adds it as it was on the original of this file.
+    /// Adds it as it was on the original of this file. Only in logs from before level 17.
     Adopt(Box<Comment<T>>, CommentProof),
 }
 

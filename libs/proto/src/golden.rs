@@ -9,6 +9,7 @@ mod growth;
 mod holds;
 mod import;
 mod locks;
+mod moves;
 mod objects;
 mod organisation;
 mod people;

@@ -126,7 +126,8 @@ impl Audience {
 
     fn allows(&self, login: &Login, grant: &AccessGrant, privilege: Privilege, now: Millis) -> bool {
         let (namespace, tenant, grants) = (self.folder, self.tenant, std::slice::from_ref(grant));
-        let facts = NamespaceFacts { namespace, owner: "", tenant, grants, above: &[], now };
+        let facts =
+            NamespaceFacts { namespace, owner: "", tenant, grants, above: &[], now, has_editor_links: false };
         authorize(&Identity::User(login.to_string()), Action::UseNamespace(privilege, facts)).is_ok()
     }
 }

@@ -27,6 +27,7 @@ mod links;
 mod mail;
 mod malformed;
 mod metadata;
+mod moves;
 mod objects;
 mod organisation;
 mod people;

@@ -6,12 +6,14 @@
 mod bucket;
 mod closing;
 mod content;
+mod destination;
 mod directory;
 mod earlier;
 mod export;
 mod exposure;
 mod files;
 mod folders;
+mod following;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod groups;
@@ -20,7 +22,9 @@ mod keys;
 mod ledger;
 mod limits;
 mod lines;
+mod naming;
 mod pass;
+mod passwords;
 mod people;
 mod placing;
 mod plan;
@@ -35,4 +39,4 @@ mod verify;
 
 pub use pass::{ImportMode, ImportOptions, run};
 pub use report::{Count, Finding, FindingKind, ImportReport};
-pub use source::Source;
+pub use source::{DirectoryOptions, Source};

@@ -149,7 +149,6 @@ impl Engine {
         self.denied.remove(&id);
         self.retimed.remove(&id);
         self.holds.forget(id);
-        self.pass_shares_on(id)?;
         self.set_sent(id, None)
     }
 

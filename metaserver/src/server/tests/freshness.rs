@@ -184,6 +184,7 @@ fn check_history_responses(table: &str) {
         SetKeyAlias Denied
         FetchKeyAlias StaleEpoch
         ListImported Denied
+        TraceImported Denied
         Import Denied
     "#]]
     .assert_eq(table);
@@ -201,10 +202,20 @@ fn check_organisation_responses(table: &str) {
         ControlDirectory Denied
         CreateOwner Denied
         CreateServiceKey Denied
-        GatherHome Denied
+        HandOverHome Denied
         GiveFolder Denied
+        ListHoldings Denied
+        FindMount StaleEpoch
+        FollowMount StaleEpoch
         RenameTeam Denied
         NameFolder StaleEpoch
+        FindAlarms StaleEpoch
+        FetchTeam StaleEpoch
+        ChangeTeam Denied
+        ClaimName StaleEpoch
+        DescribeBucket StaleEpoch
+        AdoptLink Denied
+        ReceiveLink StaleEpoch
         ListAllLinks Denied
         SearchAudit Denied
         FetchInbox Denied
@@ -276,9 +287,11 @@ fn check_drive_responses(table: &str) {
         ListDiscarded StaleEpoch
         Locate StaleEpoch
         CheckMove StaleEpoch
-        ForwardItems StaleEpoch
         FetchForwards StaleEpoch
-        FollowFolder StaleEpoch
+        AdvanceMove StaleEpoch
+        FetchFormerIds StaleEpoch
+        StartMove StaleEpoch
+        CarryRoute StaleEpoch
         CheckPlaces StaleEpoch
         HasMovedAway StaleEpoch
         TraceFolder StaleEpoch

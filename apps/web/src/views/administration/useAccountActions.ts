@@ -1,4 +1,6 @@
 import {
+  Archive,
+  ArchiveRestore,
   AtSign,
   BadgeCheck,
   Database,
@@ -6,6 +8,7 @@ import {
   KeyRound,
   Mail,
   Pencil,
+  Settings,
   ShieldAlert,
   ShieldOff,
   Trash2,
@@ -14,7 +17,7 @@ import {
   UserX,
   type LucideIcon,
 } from 'lucide-react';
-import type { PersonLine } from '../../api/schema';
+import type { PersonLine, TeamCondition } from '../../api/schema';
 import { useSession } from '../../state/session';
 import { useSite } from '../../state/site';
 import type { Action } from '../../ui/Menu';
@@ -40,10 +43,14 @@ export function useAccountActions(
       ? [{ label, icon, isDangerous: what === 'delete', run: () => openDialog({ what, accounts }) }]
       : [];
   return (accounts) => {
-    // A team folder has no state of its own that its members would notice.
+    // A team folder has states of its own.
     const others = accounts.filter((each) => each.login !== login && each.kind !== 'team');
     const person = accounts.filter(({ kind }) => kind === 'person' && accounts.length === 1);
-    const team = accounts.filter(({ kind }) => kind === 'team' && accounts.length === 1);
+    const teamIn = (...states: TeamCondition[]) =>
+      accounts.filter(
+        ({ team }) => team !== undefined && states.includes(team.state) && accounts.length === 1,
+      );
+    const team = teamIn('active', 'archived');
     const other = person.filter((each) => others.includes(each));
     const coded = other.filter((each) => each.has_codes);
     const active = others.filter(isActive);
@@ -61,6 +68,10 @@ export function useAccountActions(
       ...forOne('rename', t('Change username'), AtSign, person),
       ...forOne('renameTeam', t('Rename'), Pencil, team),
       ...forAll('quota', t('Storage limit'), Database, accounts),
+      ...forOne('teamSettings', t('Settings'), Settings, team),
+      ...forOne('archiveTeam', t('Archive the folder'), Archive, teamIn('active')),
+      ...forOne('restoreTeam', t('Restore'), ArchiveRestore, teamIn('archived', 'deleted')),
+      ...forOne('deleteTeam', t('Delete'), Trash2, team),
       ...forOne('welcome', t('Send a welcome email'), Mail, welcome),
       ...forOne('reset', t('Reset password'), KeyRound, other),
       ...forOne('codes', t('Turn off two-factor authentication'), ShieldOff, coded),

@@ -10,6 +10,7 @@ import { Menu, type Action } from '../../ui/Menu';
 import { t } from '../../words/words';
 import { FolderDialogs, type FolderDialogRequest } from '../files/FolderDialogs';
 import { useKeepAction } from '../kept/useKeepAction';
+import { useMayLink } from '../sharing/useEditorLinks';
 import type { Siblings } from './useSiblings';
 
 interface Props {
@@ -32,7 +33,7 @@ export function PreviewActions({ place, entry, rights, siblings }: Props) {
     const neighbour = siblings.next ?? siblings.previous;
     replaceView(neighbour ? siblings.viewOf(neighbour.place) : siblings.origin);
   };
-  const canShare = isMember && rights.canShare;
+  const canShare = useMayLink(folder, rights) && isMember;
   const share = () => openDialog({ what: 'share', place, entry });
   const offers: [boolean, Action][] = [
     [canShare, { label: t('Share'), icon: Share2, run: share }],

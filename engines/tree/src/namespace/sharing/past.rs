@@ -57,7 +57,8 @@ pub fn trail(state: &dyn Read, start: InodeId, hint: NamespaceId) -> Result<Vec<
         } else {
             let root = load(state, &of_root(inode))?.unwrap_or_else(|| RootRow::of(hint));
             let Some(row) = live(root.namespace)?.filter(|row| row.root == inode) else { break };
-            let trashed: Option<TrashedRow> = load(state, &of_trashed(root.namespace))?;
+            let trashed =
+                load::<TrashedRow>(state, &of_trashed(root.namespace))?.filter(|it| !it.is_of_drive());
             let is_closed = root.is_closed || trashed.as_ref().is_some_and(|it| it.is_purged && it.is_closed);
             stops.push(Stop::Root(root.namespace, row, is_closed));
             if is_closed {

@@ -71,7 +71,9 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
             />
             <Tick
               label={t('The list is complete')}
-              note={t('Whoever came from an earlier list and is missing from this one is disabled.')}
+              note={t(
+                'Whoever came from an earlier list and is missing from this one is disabled. Whoever has groups here leaves all others.',
+              )}
               isTicked={complete}
               onChange={setComplete}
             />

@@ -77,6 +77,8 @@ export function OwnersPage({ kind }: { kind: keyof typeof KINDS }) {
 }
 
 function Card({ account }: { account: PersonLine }) {
+  const { state, team } = account;
+  const isPlain = team ? team.state === 'active' && team.has_manager : state === 'active';
   return (
     <li>
       <ViewLink to={viewOfAccounts(account.kind, account.login)}>
@@ -87,7 +89,7 @@ function Card({ account }: { account: PersonLine }) {
           </strong>
           <span className="soft">{describeStorage(account)}</span>
         </span>
-        {account.state !== 'active' && <AccountState account={account} />}
+        {!isPlain && <AccountState account={account} />}
         <ChevronRight aria-hidden />
       </ViewLink>
     </li>

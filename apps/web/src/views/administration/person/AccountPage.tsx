@@ -29,7 +29,8 @@ export function AccountPage({ login }: { login: string }) {
   );
 }
 
-function Account({ person, devices, groups, owned, reached, shared_files, links, holds }: PersonDetails) {
+function Account(details: PersonDetails) {
+  const { person, devices, groups, owned, reached, handed_over, shared_files, links, holds } = details;
   const [dialog, openDialog] = useState<AccountDialogRequest>();
   const actions = useAccountActions(openDialog)([person]);
   useTitle(nameOfAccount(person));
@@ -47,7 +48,7 @@ function Account({ person, devices, groups, owned, reached, shared_files, links,
         <>
           <Credentials account={person} devices={devices} />
           <Memberships groups={groups} />
-          <Belongings account={person} owned={owned} reached={reached} />
+          <Belongings account={person} owned={owned} reached={reached} left={handed_over} />
           {shared_files.length > 0 && (
             <Section title={t('Single files')} note={t('Others have shared them with this person alone.')}>
               <LinkRows links={shared_files} />
