@@ -14,7 +14,6 @@ import archive_rate
 import browser
 import builds
 import certainty
-import crossing
 import devices
 import directory
 import distance
@@ -49,7 +48,6 @@ DRIVERS = {
     "distance": distance.run,
     "idle": office.run_idle,
     "drive": drive.run,
-    "crossing": crossing.run,
     "recovery": recovery.run,
     "archive-rate": archive_rate.run,
     "archive-memory": archive_memory.run,

@@ -158,7 +158,7 @@ def check_people(cluster: Cluster, people_count: int, sql: Callable[..., str]) -
 
 def run_move() -> None:
     programs, people_count, file_count = require_postgres(), setting("MOVE_PEOPLE", 200), setting("MOVE_FILES", 100_000)
-    (script,) = re.findall(r"```sql\n(.*?)```", (ROOT / "docs/reference/import.md").read_text(), re.DOTALL)
+    (script,) = re.findall(r"```sql\n(.*?)```", (ROOT / "docs/operations/moving-in.md").read_text(), re.DOTALL)
     print_load()
     with private_network(), postgres(programs), scratch() as sandbox:
         cluster, minio, export = Cluster(sandbox), start_minio(sandbox), sandbox.directory / "export.jsonl"

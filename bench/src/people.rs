@@ -152,7 +152,6 @@ impl<'a> Fixture<'a> {
                     grants: &[],
                     above: &[],
                     now: Millis(1),
-                    has_editor_links: false,
                 };
                 let allowed = authorize(&identity, Action::UseNamespace(Privilege::Read, facts));
                 assert!(std::hint::black_box(allowed).is_ok(), "owners may read their own namespaces");

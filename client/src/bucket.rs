@@ -54,15 +54,7 @@ impl Cluster {
 
     /// Looks up a bucket by name; `NotFound` if it does not exist.
     pub async fn fetch_bucket(&self, name: &NamespaceName) -> Result<BucketInfo> {
-        let missing = match self.ask(name_slot(name), &FetchBucket { name: name.clone() }).await {
-            Err(e) if e.kind() == types::ErrorKind::NotFound => e,
-            found => return found,
-        };
-        // A team's folder is not in the slot of its name.
-        match self.find_namespace(name).await? {
-            id if id.slot() == name_slot(name) => Err(missing),
-            id => self.ask(id.slot(), &proto::teams::DescribeBucket(id, name.clone())).await,
-        }
+        self.ask(name_slot(name), &FetchBucket { name: name.clone() }).await
     }
 
     /// Updates a bucket's settings.

@@ -5,7 +5,6 @@
 //!
 //! A *volume* is one namespace of the drive. The top and the shared folders nested in it make up its totals, history
 //! and usage. A folder that was received from someone else is walked and shows in the trash, but is a drive of its own.
-//! So is one that was given to the caller; [`Drive::own_drives`] finds those.
 
 mod activity;
 mod change;
@@ -22,11 +21,9 @@ mod unfinished;
 mod volumes;
 mod walk;
 
-use std::collections::BTreeSet;
-
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{DriveMount, Locate, Located};
-use proto::namespace::{Contents, Totals};
+use proto::namespace::Contents;
 use types::limits::MOUNT_DEPTH_MAX;
 use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result};
 use unicode_normalization::UnicodeNormalization;
@@ -167,35 +164,6 @@ impl Drive {
         let mounts =
             self.at(volume).list_mounts(path, false).await?.map(|page| page.mounts).unwrap_or_default();
         Ok(mounts.into_iter().filter(|mount| mount.volume.is_some()).collect())
-    }
-
-    /// The drives that were given to the caller, and are mounted at or below a path of a volume. Each comes once.
-    pub async fn own_drives(&self, volume: NamespaceId, path: &Path) -> Result<Vec<Self>> {
-        let mounts =
-            self.at(volume).list_mounts(path, false).await?.map(|page| page.mounts).unwrap_or_default();
-        let seated =
-            BTreeSet::from_iter(mounts.iter().filter(|mount| mount.is_seat).map(|mount| mount.target));
-        let mut own = Vec::new();
-        for id in seated {
-            let drive = self.at(id);
-            match drive.list_mounts(&Path::root(), false).await {
-                // It has been given on.
-                Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => {}
-                page => own.extend(page?.is_some_and(|page| page.is_own_drive).then_some(drive)),
-            }
-        }
-        Ok(own)
-    }
-
-    /// Like [`Drive::totals`], with the caller's own drives below the directory.
-    pub async fn owned_totals(&self, volume: NamespaceId, dir: &Path, own: Contents) -> Result<Totals> {
-        let mut sum = self.totals(volume, dir, own).await?.totals;
-        for drive in self.own_drives(volume, dir).await? {
-            let Totals { files, dirs, bytes, .. } =
-                drive.contents(&Path::root()).await?.unwrap_or_default().totals;
-            sum = Totals { files: sum.files + files, dirs: sum.dirs + dirs, bytes: sum.bytes + bytes, ..sum };
-        }
-        Ok(sum)
     }
 
     /// Finds an entry by its id; `None` if it is in the trash or out of reach.

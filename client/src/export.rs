@@ -1,4 +1,4 @@
-//! Lists everything that a person owns or has left to a successor: files, their older versions, the trash, comments and objects.
+//! Lists everything that a person owns: files, their older versions, the trash, comments and objects.
 
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -9,7 +9,6 @@ use proto::buckets::{BucketInfo, Listed, ObjectEntry, ObjectMark, ObjectOpened, 
 use proto::comments::{Comment, CommentBody, ListComments};
 use proto::export::{ExportFiles, ExportedVersion};
 use proto::files::FindFile;
-use proto::gifts::HeldVolume;
 use proto::namespace::{HIDDEN_DIR, Opened};
 use proto::usage::{ListManifests, ManifestPlace, Top};
 use serde_json::{Value, json};
@@ -27,7 +26,7 @@ use crate::namespace::Namespace;
 #[derive(Debug)]
 pub struct ExportItem {
     /// Its path in the export, which begins with `files`, `versions`, `trash`, `conflicts`, `comments`,
-    /// `buckets` or `bucket-versions`, or is `symlinks.json`.
+    /// `buckets` or `bucket-versions`.
     pub names: Vec<String>,
     /// What it holds.
     pub content: ExportContent,
@@ -50,8 +49,6 @@ pub struct Export {
     blocks: Arc<Blocks>,
     todo: Vec<(Source, Part)>,
     ready: VecDeque<ExportItem>,
-    /// They come last, as one list: an archive that has links can lead out of its folder when it is unpacked.
-    symlinks: Vec<Value>,
     /// The namespaces and objects that it leaves out, each with the reason.
     pub omitted: Vec<String>,
 }
@@ -71,7 +68,7 @@ enum Part {
 }
 
 impl Export {
-    /// Finds the namespaces that a person owns, and for an administrator, those that were handed over from them.
+    /// Finds the namespaces that a person owns.
     pub async fn of(cluster: &Arc<Cluster>, blocks: Arc<Blocks>, login: &Login) -> Result<Self> {
         let (who, home) = (Principal::User(login.clone()), cluster.fetch_account(login).await?.home);
         let nested = Drive::of(Arc::new(Namespace::of(cluster.clone(), home))).shared_folders().await?;
@@ -93,27 +90,7 @@ impl Export {
             };
             todo.push(((namespace, names), Part::Files(None)));
         }
-        for left in Self::handed_over(cluster, login).await? {
-            let namespace = Arc::new(Namespace::of(cluster.clone(), left.id));
-            let mut names = Vec::from_iter(left.path.split('/').map(str::to_owned));
-            let part = match cluster.find_object_bucket(&left.name).await? {
-                Some(bucket) => Part::Objects(Box::new(bucket), None),
-                None => {
-                    names[0] = format!("{}-{}", names[0], left.top);
-                    Part::Files(None)
-                }
-            };
-            todo.push(((namespace, names), part));
-        }
-        Ok(Self { blocks, todo, ready: VecDeque::new(), symlinks: Vec::new(), omitted: Vec::new() })
-    }
-
-    /// What a person has left to successors. Nothing, unless an administrator asks.
-    pub async fn handed_over(cluster: &Cluster, login: &Login) -> Result<Vec<HeldVolume>> {
-        match cluster.list_holdings(login).await {
-            Err(e) if e.kind() == ErrorKind::Denied => Ok(Vec::new()),
-            all => Ok(all?.into_iter().filter(|found| found.is_handed_over).collect()),
-        }
+        Ok(Self { blocks, todo, ready: VecDeque::new(), omitted: Vec::new() })
     }
 
     /// The next file.
@@ -130,11 +107,6 @@ impl Export {
                 read => read?,
             }
         }
-        if self.ready.is_empty() && !self.symlinks.is_empty() {
-            let text = format!("{:#}\n", Value::Array(std::mem::take(&mut self.symlinks)));
-            let names = vec!["symlinks.json".to_owned()];
-            return Ok(Some(ExportItem { names, content: ExportContent::Text(text) }));
-        }
         Ok(self.ready.pop_front())
     }
 
@@ -149,9 +121,6 @@ impl Export {
             Part::Files(from) => {
                 let mut page = list(Top::Path(Path::root()), from).await?;
                 let is_last = page.next.is_none();
-                for (path, target) in &page.symlinks {
-                    self.symlinks.push(symlink(&under(&["files".into()], path), target));
-                }
                 page.versions.retain(|found| {
                     found.path.names().first().is_none_or(|name| name.as_str() != HIDDEN_DIR)
                 });
@@ -199,14 +168,12 @@ impl Export {
                 self.todo.extend(
                     page.next.map(|next| (source.clone(), Part::Removed(seq, path.clone(), Some(next)))),
                 );
-                let deleted = format!("deleted-{}-{seq}", namespace.id());
-                let entry_in = |folder: &str| under(&[folder.to_owned(), deleted.clone()], &path);
-                for (inner, target) in &page.symlinks {
-                    self.symlinks.push(symlink(&joined(&entry_in("trash"), inner), target));
-                }
                 for found in page.versions {
-                    let folder = if found.is_newest { "trash" } else { "versions" };
-                    self.ready.push_back(item(joined(&entry_in(folder), &found.path), found));
+                    let folder = [
+                        if found.is_newest { "trash" } else { "versions" }.to_owned(),
+                        format!("deleted-{}-{seq}", namespace.id()),
+                    ];
+                    self.ready.push_back(item(joined(&under(&folder, &path), &found.path), found));
                 }
             }
             Part::Objects(found, after) => self.list_objects(source, found, after).await?,
@@ -265,10 +232,6 @@ fn item(mut names: Vec<String>, found: ExportedVersion) -> ExportItem {
     ExportItem { names, content: ExportContent::File(Box::new(found.opened)) }
 }
 
-fn symlink(names: &[String], target: &str) -> Value {
-    json!({ "path": names.join("/"), "target": target })
-}
-
 /// Older versions are numbered files in a folder with the file's name.
 fn add_version(names: &mut Vec<String>, version: impl Display) {
     let extension = names.last().and_then(|name| name.rsplit_once('.')).filter(|(_, end)| end.len() <= 16);
@@ -282,7 +245,7 @@ async fn comments(namespace: &Namespace, found: &ExportedVersion) -> Result<Opti
         Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
         list => list?.comments,
     };
-    let as_json = |comment: &Comment<CommentBody>| {
+    let as_json = |(comment, _): &(Comment<CommentBody>, _)| {
         json!({
             "thread": comment.thread.to_string(),
             "author": comment.author,

@@ -92,10 +92,10 @@ pub use host::HostName;
 pub use known_nodes::KnownNodes;
 pub use lan::{LanConfig, LanPeers};
 pub use line::ClusterLine;
-pub use listing::list_whole_tree;
+pub use listing::{list_tree, list_whole_tree};
 pub use mirror::Mirror;
 pub use mounts::mount_of;
-pub use moves::SharingLoss;
+pub use moves::{LeavingShares, SharingLoss};
 pub use named_file::{read_named_file, read_piped_file};
 pub use names::{NameRules, cluster_name, local_name, loose_key};
 pub use namespace::Namespace;
@@ -109,7 +109,7 @@ pub use seeds::{entry_points, first_live};
 pub use session_token_file::SessionTokenFile;
 pub use sharing::{NewLink, SharedWithMe};
 pub use sign_in::{SignedDial, sign_in};
-pub use teams::{Belongings, NewTeam, TeamFolder};
+pub use teams::{Belongings, NewTeam};
 pub use transfer::{
     Change, Filter, HARD_LINK_ATTRIBUTE, IgnoreFiles, Item, KnownFiles, TransferOptions, TreeReport,
 };

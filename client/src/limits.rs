@@ -269,8 +269,6 @@ pub const JOB_POLL_PERIOD: Duration = Duration::from_millis(200);
 pub const SLOW_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Shared folders whose rewinds are listed at once.
 pub const REWIND_LISTS_IN_FLIGHT: usize = 16;
-/// Team folders that are asked about at once, so that a list of hundreds does not take a round trip each.
-pub const TEAM_LOOKUPS_IN_FLIGHT: usize = 16;
 /// A new file of at least this size is announced while it is uploaded, so that other devices can start on it.
 pub const ANNOUNCED_FILE_SIZE_MIN: u64 = 16 * MIB as u64;
 /// Pause between an upload's announcements, and between a reader's requests for them.
@@ -287,6 +285,9 @@ pub const LISTED_PARTITIONS_IN_FLIGHT: usize = 32;
 
 /// Maximum size of a file that is read whole. A list of a million accounts has about 100 MB.
 pub const NAMED_FILE_MIB_MAX: u64 = 256;
+
+/// With less of a quota left than this, what was typed in a live document may not fit into its file.
+pub const TYPING_ROOM_SIZE: u64 = 1 << 20;
 
 /// Numbered logins that are tried for a name whose own is taken.
 pub const DERIVED_NAME_TRY_COUNT_MAX: u32 = 100;

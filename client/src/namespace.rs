@@ -23,9 +23,7 @@ use types::limits::{
     BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LIST_PAGE_COUNT_MAX, MIB,
     TRASH_PAGE_COUNT_MAX,
 };
-use types::{
-    Error, ErrorCause, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId,
-};
+use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId};
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
@@ -441,8 +439,8 @@ async fn write_namespace(
     let count = ops.len();
     let write = WriteNamespace { namespace, request, mode, ops };
     let mut written = match access {
-        Some(seen) => ask_until_done(cluster, namespace, &WriteSeen { seen, write }).await?,
-        None => ask_until_done(cluster, namespace, &write).await?,
+        Some(seen) => cluster.ask(namespace.slot(), &WriteSeen { seen, write }).await?,
+        None => cluster.ask(namespace.slot(), &write).await?,
     };
     seen.fetch_max(written.seq.0, Ordering::Relaxed);
     if written.results.len() != count {
@@ -450,16 +448,6 @@ async fn write_namespace(
     }
     written.results.drain(..usize::from(!tokens.is_empty()));
     Ok(written.results)
-}
-
-/// Repeats a write for as long as the move that it has started is running. The cluster waits before it says so.
-async fn ask_until_done<Q: Call>(cluster: &Cluster, namespace: NamespaceId, write: &Q) -> Result<Q::Answer> {
-    loop {
-        match cluster.ask(namespace.slot(), write).await {
-            Err(e) if e.finer_cause() == Some(ErrorCause::MoveIsRunning) => {}
-            answer => return answer,
-        }
-    }
 }
 
 /// The results of an atomic batch, or the refusal that stopped it.

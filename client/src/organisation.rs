@@ -222,9 +222,7 @@ impl Cluster {
         let mut all = RosterReport::default();
         for roster in rosters {
             let plan = RosterPlan::new(roster, &self.read_roster(roster.feed, roster.tenant).await?)?;
-            let mut report = if applies { self.apply_roster(plan).await? } else { plan.preview() };
-            Box::pin(self.follow_listed_groups(roster, &mut report, applies)).await;
-            all.memberships.extend(report.memberships);
+            let report = if applies { self.apply_roster(plan).await? } else { plan.preview() };
             all.created.extend(report.created);
             all.changed.extend(report.changed);
             all.disabled.extend(report.disabled);

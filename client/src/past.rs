@@ -48,8 +48,6 @@ pub struct Past {
 pub struct PastRestored {
     /// The number of entries that have come back, or have got an earlier version.
     pub change_count: u64,
-    /// The files that have got other permissions with that version.
-    pub new_modes: Vec<Path>,
     /// Why others have not.
     pub failures: Vec<Error>,
 }
@@ -336,7 +334,6 @@ impl Past {
         let (mut received, top) = self.drive.past(&target, self.time).await?;
         let result = received.restore_all(&top).await;
         self.restored.change_count += received.restored.change_count;
-        self.restored.new_modes.append(&mut received.restored.new_modes);
         self.restored.failures.append(&mut received.restored.failures);
         result
     }
@@ -398,19 +395,14 @@ impl Past {
                 let children = self.list_dir(entry.inode).await?;
                 return self.restore_children(children, &target, left).await;
             }
-            let now = self.drive.stat(&target).await?.map(|now| now.stored().clone());
-            if let Some(now) = now.as_ref().filter(|now| now.version == entry.version) {
-                return self.check_mode(now.clone(), &target).await;
-            }
-            let (path, version) = (target.clone(), entry.version);
-            self.apply(Op::RestoreVersion { path, expect: Expect::Any, version }).await?;
-            self.restored.change_count += 1;
-            // A version brings the permissions that it was saved with.
-            if let Some((before, after)) = now.zip(self.drive.stat(&target).await?)
-                && !is_same_mode(&before.attributes, &after.stored().attributes)
+            let now = self.drive.stat(&target).await?;
+            if let Some(now) = now.map(|now| now.stored().clone()).filter(|now| now.version == entry.version)
             {
-                self.restored.new_modes.push(target);
+                return self.check_mode(now, &target).await;
             }
+            self.apply(Op::RestoreVersion { path: target, expect: Expect::Any, version: entry.version })
+                .await?;
+            self.restored.change_count += 1;
             Ok(())
         })
     }
@@ -420,8 +412,10 @@ impl Past {
         if !self.since.was_attributed(now.inode) {
             return Ok(());
         }
-        let (version, present) = (now.version, now.attributes.clone());
-        if is_same_mode(&self.older(now, version).await?.attributes, &present) {
+        let (version, mode, is_executable) = (now.version, now.attributes.mode, now.attributes.executable);
+        let saved = self.older(now, version).await?.attributes;
+        if saved.executable == is_executable && saved.mode.zip(mode).is_none_or(|(saved, mode)| saved == mode)
+        {
             return Ok(());
         }
         Err(Error::conflict(format!(
@@ -549,11 +543,6 @@ pub(crate) async fn last_until(
         }
     }
     Ok(low)
-}
-
-/// Bits that one of them lacks make no difference.
-fn is_same_mode(one: &Attributes, other: &Attributes) -> bool {
-    one.executable == other.executable && one.mode.zip(other.mode).is_none_or(|(one, other)| one == other)
 }
 
 fn replaced_for_good(path: &Path) -> Error {

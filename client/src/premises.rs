@@ -35,10 +35,6 @@ pub async fn write_if<Fut: Future<Output = Result<Vec<Result<Done>>>>>(
     // If the premises hold, one refused operation must not hold up the others.
     match write(Mode::PerItem, checks).await?.into_iter().find_map(Result::err) {
         Some(error) => Ok(vec![Err(error); ops.len()]),
-        // A move may have been a long job, whose outcome stands.
-        None if matches!(ops[..], [Op::MoveFrom { .. }]) => {
-            Ok(Vec::from_iter(results.into_iter().next_back()))
-        }
         None => write(mode, ops).await,
     }
 }

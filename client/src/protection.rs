@@ -13,8 +13,8 @@ use proto::history::{HistorySpace, MeasureHistory, ReleaseHidden};
 use proto::keys::DestroyKeys;
 use proto::map::ROOT;
 use proto::protection::{
-    Alarm, ControlProtection, DismissAlarm, ErasePerson, Erasure, FindAlarms, FoundAlarm, HiddenSpace,
-    ListAlarms, MeasureHidden, ProtectionSettings,
+    Alarm, ControlProtection, DismissAlarm, ErasePerson, Erasure, HiddenSpace, ListAlarms, MeasureHidden,
+    ProtectionSettings,
 };
 use types::{DeviceId, Error, KeyId, Login, NamespaceId, PartitionId, Result, TenantId};
 
@@ -73,15 +73,6 @@ impl Cluster {
     /// The alarms about the files of a namespace's owner.
     pub async fn list_alarms(&self, namespace: NamespaceId) -> Result<Vec<Alarm>> {
         self.ask(namespace.slot(), &ListAlarms(namespace)).await
-    }
-
-    /// The open alarms that the caller is told of, oldest first. See [`FindAlarms`].
-    pub async fn find_alarms(&self, device: Option<DeviceId>) -> Result<Vec<FoundAlarm>> {
-        let list =
-            move |partition| async move { self.ask(partition, &FindAlarms { partition, device }).await };
-        let mut all = self.list_between_moves(|| self.list_trees(list)).await?;
-        all.sort_by_key(|found| found.alarm.since);
-        Ok(all)
     }
 
     /// Marks an alarm as dealt with.

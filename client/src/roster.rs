@@ -6,14 +6,12 @@
 mod addresses;
 mod apply;
 mod entries;
-mod memberships;
 mod plan;
 mod steps;
 mod table;
 
 pub use entries::{
-    KnownRoster, Roster, RosterChange, RosterGroup, RosterMembership, RosterPerson, RosterReport,
-    RosterScope, RosterValues,
+    KnownRoster, Roster, RosterChange, RosterGroup, RosterPerson, RosterReport, RosterScope, RosterValues,
 };
 pub use plan::RosterPlan;
-pub use table::{from_saved_csv, to_csv};
+pub use table::{from_csv, to_csv};

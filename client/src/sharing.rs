@@ -10,12 +10,10 @@ use proto::links::{
 };
 use proto::namespace::{DirRef, Freshness, View};
 use proto::shares::{AccessRole, ListMounts, ListShared, SharedFolder};
-use proto::teams::AdoptLink;
 use std::sync::Arc;
 use types::{DeviceId, Error, ErrorKind, InodeId, Login, NamespaceId, Path, Result};
 
 use crate::cluster::Cluster;
-use crate::drive::Drive;
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
@@ -108,16 +106,7 @@ impl Cluster {
             return Err(Error::invalid("a link to a file is read-only: create a link to its folder instead"));
         }
         // Fail early: a link created by a non-manager would grant nothing.
-        if let Err(refusal) = self.list_access(target.namespace).await {
-            let is_for_editors = refusal.kind() == ErrorKind::Denied
-                && role == AccessRole::Viewer
-                && terms.recipient.is_none();
-            let team =
-                if is_for_editors { self.fetch_team(target.namespace).await.ok().flatten() } else { None };
-            if team.is_none_or(|team| !team.may_link) {
-                return Err(refusal);
-            }
-        }
+        self.list_access(target.namespace).await?;
         let earlier = match &terms.recipient {
             Some(recipient) if recipient == login => {
                 return Err(Error::invalid("you have this file already").because(types::reason::has_access()));
@@ -140,51 +129,11 @@ impl Cluster {
         self.ask(scope.slot(), &FindLinks(scope)).await
     }
 
-    /// The links that wait for a manager in the team folders that the caller manages.
-    pub async fn find_orphaned_links(&self, home: NamespaceId) -> Result<Vec<LinkDetails>> {
-        let mut links = BTreeMap::new();
-        for SharedWithMe { folder, .. } in self.list_shared(home).await? {
-            if folder.roles.iter().all(|(_, role)| *role != AccessRole::Manager) {
-                continue;
-            }
-            let found = match self.fetch_team(folder.id).await {
-                Ok(Some(_)) => self.find_links(LinkScope::Namespace(folder.id)).await,
-                other => other.map(|_| Vec::new()),
-            };
-            match found {
-                Err(e) if e.is_transient() => return Err(e),
-                found => links.extend(
-                    found
-                        .unwrap_or_default()
-                        .into_iter()
-                        .filter(|link| link.is_orphaned)
-                        .map(|link| (link.info.id, link)),
-                ),
-            }
-        }
-        Ok(links.into_values().collect())
-    }
-
-    /// Gives a leaver's link to somebody else, and returns its new id. Its address stays.
-    pub async fn adopt_link(&self, link: DeviceId, heir: &Login) -> Result<DeviceId> {
-        self.change(link.slot(), &AdoptLink(link, heir.clone())).await
-    }
-
-    /// A person's links, those that they can adopt, and everybody's that still work and lead into their home or a drive of
-    /// theirs that it shows.
-    pub async fn find_own_links(
-        self: &Arc<Self>,
-        login: &Login,
-        home: NamespaceId,
-    ) -> Result<Vec<LinkDetails>> {
+    /// A person's links, and everybody's that still work and lead into a namespace of theirs.
+    pub async fn find_own_links(&self, login: &Login, namespace: NamespaceId) -> Result<Vec<LinkDetails>> {
         let mut links = self.find_links(LinkScope::Creator(login.clone())).await?;
-        let drive = Drive::of(Arc::new(Namespace::of(self.clone(), home)));
-        let own = drive.own_drives(home, &Path::root()).await?;
-        for id in Vec::from_iter(own.iter().map(|drive| drive.top().id()).chain([home])) {
-            let others = self.find_links(LinkScope::Namespace(id)).await?;
-            links.extend(others.into_iter().filter(|link| link.by != *login && !link.is_lapsed));
-        }
-        links.extend(self.find_orphaned_links(home).await?.into_iter().filter(|link| link.by != *login));
+        let others = self.find_links(LinkScope::Namespace(namespace)).await?;
+        links.extend(others.into_iter().filter(|link| link.by != *login && !link.is_lapsed));
         links.sort_by_key(|link| link.info.created);
         Ok(links)
     }

@@ -35,7 +35,7 @@ const NEWEST: Holders = 1;
 const OLD: Holders = 2;
 const TRASH: Holders = 4;
 
-/// Totals the usage below a path, including its shared folders, the caller's drives there and their trash. `Denied` without read access.
+/// Totals the usage below a path, including its shared folders and its trash. `Denied` without read access.
 pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Result<Usage> {
     let drive = Drive::of(Arc::new(namespace.for_namespace(namespace.id())));
     let (drive, volumes, path) = drive.drive_of(path).await?;
@@ -50,13 +50,11 @@ pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Resul
             removed.insert((part.volume, part.removed.seq));
         }
     }
-    let mut all = Vec::from_iter(volumes.iter().map(|volume| (volume.clone(), volume.path.is_within(&path))));
-    for own in drive.own_drives(drive.top().id(), &path).await? {
-        all.extend(own.volumes().await?.iter().map(|volume| (volume.clone(), true)));
-    }
-    for (volume, is_within) in all.into_iter().filter(|(volume, _)| volume.id != first.id()) {
+    for volume in volumes.iter().filter(|volume| volume.id != first.id()) {
         match volume.trashed {
-            None if is_within => tally.add_all(&drive.handle(volume.id), whole.clone(), holder).await?,
+            None if volume.path.is_within(&path) => {
+                tally.add_all(&drive.handle(volume.id), whole.clone(), holder).await?
+            }
             Some(with) if removed.contains(&with) => {
                 tally.add_all(&drive.handle(volume.id), whole.clone(), |_| TRASH).await?
             }

@@ -9,13 +9,12 @@ pub mod scramble;
 mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use chunk::manifest::{Content, Manifest};
 use proto::namespace::{NewContent, Op};
 use proto::objects::ObjectOp;
-use types::{ChunkId, DeviceId, FileType, Millis, NamespaceId, Path};
+use types::{ChunkId, DeviceId, FileType, Millis, Path, Slot};
 
 use crate::limits::{
     BURST_COUNT_MAX, BURST_GAP_MS, BURST_REMOVAL_COUNT, BURST_SAMPLE_COUNT, BURST_SAMPLE_SPACING_MAX,
@@ -123,22 +122,23 @@ struct Burst {
     is_reported: bool,
 }
 
-/// The current bursts, by device and the top of a drive.
+/// The current bursts, by device and slot.
 #[derive(Debug, Default)]
-pub struct Bursts(BTreeMap<(DeviceId, NamespaceId), Burst>);
+pub struct Bursts(BTreeMap<(DeviceId, Slot), Burst>);
 
 impl Bursts {
     /// Counts the changes of a write that was proposed at `now`.
     pub fn note(
         &mut self,
-        key: (DeviceId, NamespaceId),
+        key: (DeviceId, Slot),
         now: Millis,
         acts: impl IntoIterator<Item = (Act, Effect)>,
     ) -> Option<Suspicion> {
+        let is_current = |burst: &Burst| now.since(burst.last) <= BURST_GAP_MS;
         if self.0.len() >= BURST_COUNT_MAX {
-            self.0.retain(|_, burst| burst.is_current(now));
+            self.0.retain(|_, burst| is_current(burst));
         }
-        let mut current = self.0.remove(&key).filter(|burst| burst.is_current(now));
+        let mut current = self.0.remove(&key).filter(is_current);
         for (act, effect) in acts {
             let victim = victim_of(&act, effect);
             if let Some(name) = victim.filter(|_| current.is_none()) {
@@ -158,38 +158,18 @@ impl Bursts {
             burst.add(victim.is_some(), act, effect);
         }
         let mut burst = current.filter(|_| self.0.len() < BURST_COUNT_MAX)?;
-        let suspicion = burst.suspicion(self.is_accused(key.0, now));
+        let suspicion = burst.suspicion();
         self.0.insert(key, burst);
         suspicion
     }
 
-    /// What has to be checked in other drives, once a device has caused an alarm in one.
-    pub fn recheck(&mut self, device: DeviceId, now: Millis) -> Vec<(NamespaceId, Suspicion)> {
-        let is_accused = self.is_accused(device, now);
-        let others =
-            self.0.range_mut(of_device(device)).filter(|(_, burst)| is_accused && burst.is_current(now));
-        others.filter_map(|((_, top), burst)| Some((*top, burst.suspicion(true)?))).collect()
-    }
-
-    fn is_accused(&self, device: DeviceId, now: Millis) -> bool {
-        self.0.range(of_device(device)).any(|(_, burst)| burst.is_reported && burst.is_current(now))
-    }
-
     /// Stops checking a burst that has caused an alarm.
-    pub fn settle(&mut self, key: (DeviceId, NamespaceId)) {
+    pub fn settle(&mut self, key: (DeviceId, Slot)) {
         self.0.entry(key).and_modify(|burst| burst.is_reported = true);
     }
 }
 
-fn of_device(device: DeviceId) -> RangeInclusive<(DeviceId, NamespaceId)> {
-    (device, NamespaceId(0))..=(device, NamespaceId(u64::MAX))
-}
-
 impl Burst {
-    fn is_current(&self, now: Millis) -> bool {
-        now.since(self.last) <= BURST_GAP_MS
-    }
-
     fn add(&mut self, is_victim: bool, act: Act, effect: Effect) {
         match act {
             Act::Write(name, sample) => {
@@ -205,14 +185,12 @@ impl Burst {
         }
     }
 
-    /// Checks become rarer while they find nothing, so that a busy build costs few reads. One file is enough if the
-    /// device has just caused an alarm elsewhere.
-    fn suspicion(&mut self, is_accused: bool) -> Option<Suspicion> {
-        let (victims, samples) = if is_accused { (1, 1) } else { (BURST_VICTIM_COUNT, BURST_SAMPLE_COUNT) };
-        let spacing = (2 * self.unchecked.1).clamp(samples, BURST_SAMPLE_SPACING_MAX);
+    /// Checks become rarer while they find nothing, so that a busy build costs few reads.
+    fn suspicion(&mut self) -> Option<Suspicion> {
+        let spacing = (2 * self.unchecked.1).clamp(BURST_SAMPLE_COUNT, BURST_SAMPLE_SPACING_MAX);
         let (check, count) = if self.is_reported {
             return None;
-        } else if self.victims >= victims && self.unchecked.0 >= spacing {
+        } else if self.victims >= BURST_VICTIM_COUNT && self.unchecked.0 >= spacing {
             self.unchecked = (0, spacing);
             (Check::Encryption(self.samples.iter().cloned().collect()), self.victims)
         } else if self.removed >= BURST_REMOVAL_COUNT && self.removed > self.checked_removals {

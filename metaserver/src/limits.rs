@@ -162,10 +162,6 @@ pub const PASSWORD_SIZE_MIN: usize = 8;
 pub const PASSWORD_SIZE_MAX: usize = 1024;
 /// How long a permit to import is valid. A running import asks for the next, which is audited too.
 pub const IMPORT_PERMIT_MS: u64 = 3_600_000;
-/// The shortest secret of an authenticator that RFC 4226 allows.
-pub const CODE_SECRET_SIZE_MIN: usize = 16;
-/// The longest that an import brings: a block of SHA-1.
-pub const CODE_SECRET_SIZE_MAX: usize = 64;
 /// An imported version may be dated this far ahead, since the source has another clock.
 pub const IMPORT_CLOCK_MARGIN_MS: u64 = 24 * 3_600_000;
 /// The highest cost of an imported bcrypt hash, which takes about a second to check. Libraries choose 10 to 12.
@@ -254,14 +250,6 @@ pub const DIGEST_CHECK_COUNT: u32 = 24;
 pub const PLACE_TRY_COUNT_MAX: u64 = 100;
 /// Homes in which a node puts folders at once.
 pub const PLACING_COUNT_MAX: usize = 16;
-/// Drives for which a node looks for the owner's mount at once.
-pub const FOLLOWING_COUNT_MAX: usize = 16;
-/// How often a leader reads all namespaces of a partition, for drives whose mounts have left without a word, as by expiry.
-pub const DRIVE_CHECK_PERIOD: Duration = Duration::from_secs(600);
-/// The same after a check that failed.
-pub const DRIVE_RECHECK_PERIOD: Duration = Duration::from_secs(30);
-/// Between two pages of that check, so that it takes a few percent of a core however many namespaces there are.
-pub const DRIVE_PAGE_PAUSE: Duration = Duration::from_secs(1);
 /// Folders in one question about lost access, at a few reads each.
 pub const LOST_QUESTION_COUNT_MAX: usize = 1000;
 /// How long a sign-in waits for that answer. Without one, the folders stay until a later sign-in.
@@ -466,14 +454,6 @@ pub const LOCK_CHECK_PERIOD: Duration = Duration::from_secs(30);
 pub const LOCK_CHECK_RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// How long a request waits for that check, or for typing to reach its files.
 pub const SETTLE_TIME_MAX: Duration = Duration::from_secs(1);
-/// How long one request waits for a move to end. With two commands and a question, it must fit `LEADER_ATTEMPT_TIMEOUT`.
-pub const MOVE_WAIT_TIME: Duration = Duration::from_millis(500);
-/// How long a move waits for its content's disks, with its source locked. It outlasts a node's restart.
-pub const MOVE_STALL_TIME: Duration = Duration::from_secs(120);
-/// A move that has had no step for this long is given up. Pinning the chunks of one huge file may take minutes.
-pub const ARRIVAL_IDLE_MS_MAX: u64 = 3_600_000;
-/// For how long after a landing devices wait for its source to finish, before they treat the entries as new.
-pub const ARRIVAL_RECENT_MS: u64 = 60_000;
 
 /// Maximum number of moves between owners through which an item's id is followed. Each takes a request.
 pub const FORWARD_HOP_COUNT_MAX: u32 = 32;

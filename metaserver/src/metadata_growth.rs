@@ -5,7 +5,6 @@
 use proto::command::NamespaceCommand;
 use proto::comments::CommentChange;
 use proto::documents::SaveStep;
-use proto::moves::{ArrivalStep, MoveCommand};
 use proto::namespace::Op;
 use proto::objects::{BucketChange, ObjectOp};
 use proto::rewind::RewindCommand;
@@ -37,10 +36,6 @@ impl MetadataGrowth {
             C::SaveDocument(save) if matches!(save.step, SaveStep::Checkpoint(_)) => NEW,
             C::Comment(comment) if !matches!(comment.change, CommentChange::Remove) => NEW,
             C::Create { .. } => NEW,
-            C::Move(.., command) => match &**command {
-                MoveCommand::Receive(ArrivalStep::Page(page)) => Self::sum(page.rows.iter().map(|_| NEW)),
-                _ => Self::default(),
-            },
             C::CreateBucket { changes, .. } => Self::sum([NEW, Self::of_settings(changes)]),
             C::Rewind(_, command) => match &**command {
                 RewindCommand::Advance { steps, .. } => Self::sum(steps.iter().map(|_| MENDING)),

@@ -126,7 +126,6 @@ def owns_nothing(scene):
 
 
 USER, SERVICE, NAMESPACE = "admin user create {n}", "admin service create {n}", "admin namespace create {n}"
-TEAM = "admin team create {n}"
 OWNED = NAMESPACE + " --owner user/{n}"
 HOLD_SET = "admin hold set {n} --reason {n}"
 MANUAL = "admin layout stage manual"
@@ -175,18 +174,6 @@ ROWS = {
         ("admin team create {n} --editor ann",),
         taken_by="admin team create {n}-2",
         advice="again",
-    ),
-    "team-set": Row(
-        "team set {n} --bucket {n} --editor ann --quota 1000",
-        (shows("team list", name="{n}", bucket="{n}"), has_team, shows("team list", name="{n}", quota=1000)),
-        (TEAM,),
-        taken_by=NAMESPACE,
-        advice="again",
-    ),
-    "team-archive": Row("team archive {n}", (shows("team list", name="{n}", state="archived"),), (TEAM,)),
-    "team-delete": Row("team delete {n} --yes", (shows("team list", name="{n}", state="deleted"),), (TEAM,)),
-    "team-restore": Row(
-        "team restore {n}", (shows("team list", name="{n}", state="active"),), (TEAM, "admin team delete {n} --yes")
     ),
     "import": Row("import {work}/local --user ann --into /{n}", (has_file("apple"), has_file("berry"))),
     "namespace-create": Row(

@@ -56,24 +56,6 @@ def test_an_export_has_versions_trash_and_comments(cluster):
         assert archive.namelist() == ["account.json"], "nobody exports another's files"
 
 
-def test_an_export_lists_symbolic_links_and_no_mounts(cluster, work):
-    cluster.up("--no-search")
-    ann = cluster.user("ann")
-    cluster.create_account("bob")
-    # More than fit in a page.
-    names = [f"link {number:03}" for number in range(200)]
-    (work / "tree").mkdir()
-    for name in (*names, "old"):
-        (work / "tree" / name).symlink_to(f"../{name}")
-    ann("put", work / "tree", "/tree")
-    ann("share", "/tree", "bob")
-    ann("rm", "/tree/old")
-    with zipfile.ZipFile(io.BytesIO(expect(browser(cluster, "ann").request("GET", "/export"), 200).body)) as archive:
-        *live, old = sorted(json.loads(archive.read("symlinks.json")), key=lambda link: link["path"])
-    assert live == [{"path": f"files/home/tree/{name}", "target": f"../{name}"} for name in names]
-    assert (old["path"].startswith("trash/"), old["target"]) == (True, "../old")
-
-
 def test_the_command_exports_history_too(cluster, work):
     cluster.up("--no-search")
     ann = cluster.user("ann")

@@ -194,9 +194,6 @@ def test_a_restore_to_an_earlier_time_names_the_permissions_that_it_leaves(runni
     script.chmod(0o755)
     dee("put", script, "/given/run")
     assert "run has the content of that time, but keeps" in dee.refusal("restore", "/given", "--ago", "1h")
-    dee("put", write(script, "other", 0o755), "/given/run")
-    assert "run has other permissions now" in dee("restore", "/given", "--ago", "1h")
-    assert (dee("cat", "/given/run").text, dee.json("stat", "/given/run")["mode"]) == ("one", "0644")
 
 
 def test_put_leaves_out_ignored_files(admin, work):

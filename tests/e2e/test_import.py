@@ -19,7 +19,6 @@ from harness.s3 import announced_gateway, new_bucket
 from harness.trees import write
 from harness.twins import Person
 from harness.web_api import expect
-from test_api_accounts import totp_code
 
 # Hashed by libxcrypt.
 PASSWORD, BCRYPT = "U*U", "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"
@@ -31,7 +30,6 @@ class OldSystem:
 
     def __init__(self, cluster, *logins):
         self.cluster, self.lines, self.admin = cluster, {}, cluster.admin
-        self.header = {"type": "source", "name": "old", "second_factors": False}
         self.address = cluster.create_account("somebody").cluster
         for login in logins:
             self.add("account", login, login=login, email=f"{login}@example.org", password_hash=BCRYPT)
@@ -59,7 +57,7 @@ class OldSystem:
         self.add("grant", key, **{"owner": "ann", "role": role, **fields})
 
     def export(self, *more, encoding="utf-8", end="\n"):
-        lines = [self.header, *self.lines.values(), *more, {"type": "end"}]
+        lines = [{"type": "source", "name": "old"}, *self.lines.values(), *more, {"type": "end"}]
         text = "".join((it if isinstance(it, str) else json.dumps(it, ensure_ascii=False)) + end for it in lines)
         return write(self.cluster.work / "old/export.jsonl", text.encode(encoding))
 
@@ -265,31 +263,6 @@ def test_a_password_that_cannot_be_checked_counts_as_none(old):
     assert "cy: the source no longer" in old.run("--verify", code=3)["differs"]
     old.admin("admin", "user", "reset", "cy")
     assert old.run() == old.run("--verify") == {}
-
-
-@pytest.mark.slow
-def test_no_password_arrives_without_its_second_factor(old):
-    def signs_in(login, *code):
-        arguments = ("login", login, "--cluster", old.address, "--password-stdin", *code)
-        return bool(old.cluster.acting_as(os.urandom(4).hex()).attempt(*arguments, stdin=PASSWORD))
-
-    del old.header["second_factors"]
-    short, later = "GEZDGNBVGY3TQOJQ", "MFRGGZDFMZTWQ2LKNNWG23TPOBYXE43U"
-    old.lines["ann"]["second_factor"], old.lines["bob"]["second_factor"] = short, True
-    done = old.run(code=1)
-    assert "cy: the export does not say" in done["failed"]
-    assert "bob: its second factor cannot be carried" in done["adapted"]
-    assert [signs_in(login) for login in ("ann", "bob", "cy")] == [False, False, False]
-    assert signs_in("ann", "--code", totp_code(short))
-    old.lines["cy"]["second_factor"] = False
-    old.admin("admin", "user", "reset-codes", "bob")
-    assert old.run() == {"passwords": 1}
-    assert [signs_in(login) for login in ("ann", "bob", "cy")] == [False, True, True]
-    old.lines["ann"]["second_factor"] = old.lines["cy"]["second_factor"] = later
-    assert "second factor" in old.run("--verify", code=3)["differs"]
-    assert old.run() == {"passwords": 2}
-    assert not signs_in("cy")
-    assert all(signs_in(login, "--code", totp_code(later)) for login in ("ann", "cy"))
 
 
 @pytest.mark.slow

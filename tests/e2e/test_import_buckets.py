@@ -1,17 +1,14 @@
 """`admin import` of MinIO's buckets, and the keys that applications bring (I-IMPORT)."""
 
-import hashlib
 import json
 import os
 import signal
 from datetime import UTC, datetime, timedelta
-from urllib.parse import parse_qsl, unquote, urlsplit
 
 import pytest
 
 from harness import eventually
-from harness.http_server import Reply
-from harness.outside_buckets import BUCKET, KEY, PAGE_COUNT, StandIn, access_to, elements, error, start_minio
+from harness.outside_buckets import BUCKET, KEY, access_to, start_minio
 from harness.repeating import Repeating
 from harness.s3 import Gateway, Key, all_keys, begin_upload, complete, new_bucket, read, refusal
 from test_import import report
@@ -37,7 +34,7 @@ def gateway(cluster):
 
 class Move:
     def __init__(self, cluster, gateway):
-        self.minio = minio = start_minio(cluster.sandbox)
+        minio = start_minio(cluster.sandbox)
         self.gateway, self.old, self.new = gateway, minio.client(), gateway.client()
         self.admin = cluster.admin.with_env(**access_to(minio.url))
 
@@ -54,75 +51,6 @@ class Move:
 @pytest.fixture
 def move(cluster, gateway):
     return Move(cluster, gateway)
-
-
-class OddSource(StandIn):
-    """It never sends `x-amz-tagging-count`, and has whichever other habits a test gives it."""
-
-    def __init__(self, cluster):
-        super().__init__(cluster.sandbox)
-        self.admin = cluster.admin.with_env(**self.variables)
-        self.policy, self.lists_versions, self.keeps_versions = [], True, True
-        # The keys that it gives to strangers, that have the tag class=secret, and that its list of versions lacks.
-        self.public, self.secret, self.hidden = set(), set(), set()
-        # The ids of versions.
-        self.archived = set()
-
-    def run(self, *options, code=0):
-        return report(self.admin, f"s3://{BUCKET}", "--user", "app", *options, code=code)
-
-    def respond(self, method, request):
-        url = urlsplit(request.path)
-        key, query = unquote(url.path).removeprefix(f"/{BUCKET}/"), dict(parse_qsl(url.query, keep_blank_values=True))
-        if "X-Amz-Signature" not in query and key not in self.public:
-            return error(403, "AccessDenied")
-        if not key:
-            return self.describe(query)
-        found = [it for it in self.versions.get(key, []) if query.get("versionId", it.id) == it.id]
-        if not found or found[-1].content is None:
-            return error(404, "NoSuchKey")
-        if "tagging" in query:
-            tag = f"<Tag>{elements(Key='class', Value='secret')}</Tag>" * (key in self.secret)
-            return self.document("Tagging", f"<TagSet>{tag}</TagSet>")
-        if method == "GET" and found[-1].id in self.archived:
-            return error(403, "InvalidObjectState")
-        return Reply(200, found[-1].content, {"ETag": f'"{hashlib.md5(found[-1].content).hexdigest()}"'})
-
-    def describe(self, query):
-        def row(tag, key, version, **more):
-            content = version.content or b""
-            facts = {"Size": len(content), "ETag": hashlib.md5(content).hexdigest(), "LastModified": version.modified}
-            return f"<{tag}>{elements(Key=key, **facts, **more)}</{tag}>"
-
-        if "versions" in query and not self.lists_versions:
-            return error(501, "NotImplemented")
-        if "versions" in query:
-            rows = [
-                row("DeleteMarker" if it.content is None else "Version", key, it, VersionId=it.id, IsLatest=at == 0)
-                for key in sorted(self.versions.keys() - self.hidden)
-                for at, it in enumerate(reversed(self.versions[key]))
-            ]
-            return self.document("ListVersionsResult", *rows)
-        if "list-type" in query:
-            keys = sorted(key for key in self.live() if key > query.get("continuation-token", ""))
-            end = elements(NextContinuationToken=keys[PAGE_COUNT - 1]) if len(keys) > PAGE_COUNT else ""
-            rows = [row("Contents", key, self.versions[key][-1]) for key in keys[:PAGE_COUNT]]
-            return self.document("ListBucketResult", end, *rows)
-        if "versioning" in query:
-            return self.document("VersioningConfiguration", elements(Status="Enabled") * self.keeps_versions)
-        if "policy" in query and self.policy:
-            return Reply(200, json.dumps({"Version": "2012-10-17", "Statement": self.policy}).encode())
-        return error(404, "NoSuchConfiguration")
-
-
-@pytest.fixture
-def odd(cluster, gateway):
-    return OddSource(cluster)
-
-
-def statement(effect, actions, prefix="", bucket=BUCKET):
-    resource = f"arn:aws:s3:::{bucket}/{prefix}*"
-    return {"Effect": effect, "Principal": {"AWS": ["*"]}, "Action": actions, "Resource": [resource]}
 
 
 def answers(s3, bucket):
@@ -289,8 +217,6 @@ def test_what_a_policy_denies_stays_denied_until_the_source_opens_all_that_is_he
 @pytest.mark.parametrize("has_source_changed", [True, False])
 def test_a_policy_that_only_we_keep_open_gets_no_new_objects(move, has_source_changed):
     old, new, bucket = move.old, move.new, move.bucket()
-    # A policy arrives only if the source is seen to serve something by it.
-    old.put_object(Bucket=bucket, Key="shown", Body=b"text")
     if has_source_changed:
         old.put_bucket_policy(Bucket=bucket, Policy=public(bucket))
     move.run(bucket)
@@ -300,116 +226,10 @@ def test_a_policy_that_only_we_keep_open_gets_no_new_objects(move, has_source_ch
     assert (
         "make it the same on both sides" in move.admin.attempt("admin", "import", f"s3://{bucket}", "--user=app").text
     )
-    assert all_keys(new, bucket) == ["shown"]
+    assert all_keys(new, bucket) == []
     assert "?policy: it was changed" in move.run(bucket, "--verify", code=3)["differs"]
     new.delete_bucket_policy(Bucket=bucket)
     assert move.run(bucket)["versions"] == 1
-
-
-@pytest.mark.slow
-def test_a_bucket_opens_only_as_far_as_the_source_serves_a_stranger(odd, gateway):
-    def status(key, method="GET"):
-        return gateway.fetch(f"/{BUCKET}/{key}", method, data=b"x" if method == "PUT" else None).status
-
-    for key in ("web/page", "pay/list", "pay/logo"):
-        odd.add(key, b"text")
-    odd.policy = [statement("Allow", ["s3:GetObject", "s3:PutObject"], "web/")]
-    odd.policy += [statement("Allow", ["s3:GetObject"], prefix) for prefix in ("pay/", "empty/")]
-    assert "more than the source was seen to give" in odd.run()["adapted"]
-    assert refusal(gateway.client().get_bucket_policy, Bucket=BUCKET)[0] == "NoSuchBucketPolicy"
-    odd.public = {"web/page", "pay/logo"}
-    odd.run()
-    eventually(lambda: status("web/page") == 200)
-    assert [status("pay/list"), status("pay/logo"), status("web/new", "PUT")] == [403, 403, 403]
-    odd.public = set()
-    odd.add("web/draft", b"text")
-    assert "?policy" in odd.run("--verify", code=3)["differs"]
-    odd.run()
-    assert [status("web/page"), status("web/draft")] == [403, 403]
-    written = json.dumps({"Version": "2012-10-17", "Statement": odd.policy})
-    gateway.client().put_bucket_policy(Bucket=BUCKET, Policy=written)
-    odd.add("web/late", b"text")
-    assert odd.run()["versions"] == 1, "who sets the source's policy by hand means it"
-
-
-@pytest.mark.slow
-def test_tags_arrive_though_no_header_announces_them(odd, gateway):
-    for key in ("page", "pay"):
-        odd.add(key, b"text")
-    if_secret = {"Condition": {"StringEquals": {"s3:ExistingObjectTag/class": "secret"}}}
-    odd.policy = [statement("Allow", ["s3:GetObject"]), statement("Deny", ["s3:GetObject"]) | if_secret]
-    odd.public, odd.secret = {"page"}, {"pay"}
-    odd.run()
-    eventually(lambda: gateway.fetch(f"/{BUCKET}/page").status == 200)
-    assert gateway.fetch(f"/{BUCKET}/pay").status == 403
-    odd.secret.add("page")
-    assert "changed its tags" in odd.run("--verify", code=3)["differs"]
-
-
-@pytest.mark.slow
-def test_archived_versions_are_named_and_the_others_arrive(odd, gateway):
-    s3 = gateway.client()
-    odd.archived.add(odd.add("current", b"old"))
-    odd.add("current", b"new")
-    for key in ("deleted", "cold"):
-        odd.add(key, b"draft")
-        odd.archived.add(newest := odd.add(key, b"final"))
-    odd.add("deleted", None)
-    for options in (["--dry-run"], [], []):
-        assert odd.run(*options, code=1)["failed"].count("restore it there") == 3
-    assert (all_keys(s3, BUCKET), read(s3, BUCKET, "current")) == (["current"], b"new")
-    assert odd.run("--skip-archived")["excluded"] == odd.run("--skip-archived", "--verify")["excluded"] == 3
-    odd.archived.remove(newest)
-    assert odd.run("--skip-archived")["versions"] == 2
-    assert read(s3, BUCKET, "cold") == b"final"
-
-
-@pytest.mark.slow
-def test_a_store_that_lists_no_versions_gives_its_current_objects(odd, gateway):
-    odd.lists_versions = odd.keeps_versions = False
-    keys = [f"key {number:02}" for number in range(2 * PAGE_COUNT + 1)]
-    for key in keys:
-        odd.add(key, key.encode())
-    assert odd.run()["versions"] == len(keys)
-    odd.add(keys[0], b"second")
-    del odd.versions[keys.pop()]
-    assert odd.run("--yes") == {"versions": 1, "bytes": 6, "deleted": 1, "unchanged": len(keys) - 1}
-    assert (all_keys(gateway.client(), BUCKET), odd.run("--verify")) == (keys, {"unchanged": len(keys)})
-    odd.keeps_versions = True
-    assert "keeps versions but does not list them" in odd.run(code=1)["failed"]
-
-
-@pytest.mark.slow
-def test_a_verification_finds_a_key_that_the_list_of_versions_hides(odd):
-    for key in ("listed", "hidden"):
-        odd.add(key, b"text")
-    odd.hidden.add("hidden")
-    assert odd.run()["versions"] == 1
-    assert odd.run("--verify", code=3)["differs"].startswith("hidden: ")
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("versioning", [None, "Enabled"])
-def test_a_version_that_the_source_still_serves_is_not_deleted(move, versioning):
-    bucket = move.bucket(versioning)
-    move.old.put_object(Bucket=bucket, Key="docs/report", Body=b"report")
-    move.run(bucket)
-    move.old.put_object(Bucket=bucket, Key="docs", Body=b"it hides the keys below it")
-    for option, code in (("--yes", 1), ("--verify", 3)):
-        assert "serves it but no longer lists it" in move.run(bucket, option, code=code)["failed"]
-    assert read(move.new, bucket, "docs/report") == b"report"
-
-
-@pytest.mark.slow
-def test_settings_that_minio_reads_otherwise_are_reported(move):
-    bucket = move.bucket()
-    excluding = f"{elements(Status='Enabled')}<ExcludedPrefixes>{elements(Prefix='tmp/')}</ExcludedPrefixes>"
-    document = f"<VersioningConfiguration>{excluding}</VersioningConfiguration>".encode()
-    assert move.minio.send("PUT", f"/{bucket}?versioning", data=document).status == 200
-    policy = {"Version": "2012-10-17", "Statement": [statement("Deny", ["s3:GetObject"], "private/", bucket)]}
-    move.old.put_bucket_policy(Bucket=bucket, Policy=json.dumps(policy))
-    adapted = move.run(bucket)["adapted"]
-    assert all(text in adapted for text in ("?versioning: the prefixes", "?policy: its Deny rules bind every key"))
 
 
 @pytest.mark.slow

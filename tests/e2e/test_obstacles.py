@@ -229,8 +229,7 @@ NO_ROW = {
     "They change an account, a group or a setting, and no file": """
         access-close access-give access-open alarm-dismiss codes-off codes-on device-allow device-remove group-add
         group-create group-delete group-remove group-rename key-create key-expire key-rotate link-remove link-resume
-        link-adopt link-editors login logout passwd policy-set token-create token-revoke uploads webhook-create
-        webhook-remove""",
+        login logout passwd policy-set token-create token-revoke uploads webhook-create webhook-remove""",
     "They are other ways to what has a row": """
         sync-daemon sync-menu-copy-public-link sync-menu-lock sync-menu-unlock sync-resolve sync-resume""",
     "They run until they are stopped, or set up a node": "edge init join mount node renew up",

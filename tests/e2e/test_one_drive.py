@@ -370,7 +370,7 @@ def test_a_move_made_by_sync_keeps_the_file(cluster):
         assert (inodes(), a.conflicts()) == (before, []), moves
     (a.folder / "team/photos").rename(a.folder / "his/photos")
     assert agree(a, b)
-    assert bob("cat", "/his/photos/two").text == str(moves), "also to another owner"
+    assert bob("cat", "/his/photos/two").text == str(moves), "to another owner, it is copied"
 
 
 def test_changes_below_a_folder_survive_its_move_across_a_share(cluster):

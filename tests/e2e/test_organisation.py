@@ -171,34 +171,6 @@ def test_creating_something_twice_opens_nothing(module_cluster, boss, admin):
 
 
 @pytest.mark.slow
-def test_a_list_from_excel_sorts_people_into_groups(cluster):
-    cluster.up("--no-search")
-    admin = cluster.admin
-    admin("group", "create", "sales")
-    cluster.create_account("eve")
-
-    def run(rows, *options, encoding="cp1252"):
-        path = cluster.work / "people.csv"
-        path.write_bytes(f"login;name;groups;Room\r\n{rows}\r\n".encode(encoding))
-        return admin.attempt("-o", "json", "admin", "user", "import", path, *options)
-
-    def moves(done):
-        return sorted((it["login"], it["group"], it["joins"]) for it in done.json()["memberships"])
-
-    rows = "ann;Ann Müller;Sales, Büro;4\r\nbob;Bob;büro|cloudsync-administrators;5\r\neve;Another Eve;Sales;6"
-    joined = [("ann", "Büro", True), ("ann", "sales", True), ("bob", "Büro", True)]
-    for options in (["--dry-run"], []):
-        done = run(rows, *options)
-        assert (done.code, moves(done)) == (1, joined), "a line that is refused gives nobody a group"
-    assert all(text in done for text in ("Room", "Windows-1252", "makes no administrators"))
-    assert "Ann Müller" in admin("admin", "user", "export")
-    assert moves(run("ann;;Design;\r\nbob;;;", "--update", encoding="utf-16")) == [("ann", "Design", True)]
-    left = [("ann", "Büro", False), ("ann", "sales", False)]
-    assert moves(run("ann;;Design;\r\nbob;;;", "--complete", encoding="utf-16-le")) == left
-    assert moves(run("ann;;Design,sales;\r\nbob;;Büro;", "--update")) == [("ann", "sales", True)]
-
-
-@pytest.mark.slow
 def test_a_list_that_is_sent_twice_at_once_is_imported_once(boss):
     rows = "login,email\n" + "".join(f"Jürgen Müller {at},jm{at}@example.org\n" for at in range(6))
 

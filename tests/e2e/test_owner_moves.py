@@ -1,16 +1,13 @@
-"""A move to another owner keeps an item's past and all that names it, and shows all or nothing."""
+"""What names an item by its id follows it to another owner."""
 
-import os
-import signal
 import uuid
 
 import pytest
 
-from harness import eventually
 from harness.dav import Dav, share
 from harness.devices import transfer_code
 from harness.mounts import Mount
-from harness.twins import Person, done, link
+from harness.twins import Person, link
 from harness.web_api import Browser, expect
 
 
@@ -74,97 +71,6 @@ def test_a_move_over_a_file_is_a_save_from_any_folder(people, places):
     expect(Dav.of(ann.web).move(f"{own}/sub/a", f"{team}/b"), 204)
     assert [each["author"] for each in bob.web.query("/versions", path=f"{team}/b")["versions"]] == ["ann", "bob"]
     assert (bob.web.get(f"{team}/b").text, ann.web.names(f"{own}/sub")) == ("one", [])
-
-
-def move(person, way, source, target):
-    """Moves a path of the person's files in one of the ways that they have."""
-    if way == "cli":
-        person.cli("mv", source, target)
-    elif way == "web":
-        done(person, {"op": "move", "path": source, "to": target})
-    elif way == "dav":
-        expect(Dav.of(person.web).move(source, target), 201)
-    elif way == "mount":
-        top = Mount(person.cli, uuid.uuid4().hex).start("/").path
-        (top / source[1:]).rename(top / target[1:])
-    else:
-        person.cli("sync", "--once", top := person.cli.sandbox.directory / "sync", "/")
-        (top / source[1:]).rename(top / target[1:])
-        person.cli("sync", "--once", top, "/")
-
-
-@pytest.mark.parametrize("way", ["cli", "web", "dav", "sync", "mount"])
-def test_every_way_of_moving_keeps_versions_authors_pins_and_comments(people, places, way):
-    (ann, bob, _), (own, team) = people, places
-
-    def past(path):
-        versions = ann.web.query("/versions", path=path)["versions"]
-        threads = ann.web.query(f"/comments/{ann.web.query('/entry', path=path)['id']}")["threads"]
-        return versions, [(one["author"], one["text"]) for thread in threads for one in thread["comments"]]
-
-    ann.cli("share", own, "bob", "--role", "editor")
-    ann.cli("pin", file := f"{own}/sub/a", "--name", "signed")
-    bob.cli("put", "-", file, stdin="second")
-    expect(bob.web.post(f"/comments/{bob.web.query('/entry', path=file)['id']}", {"text": "Better?"}), 200)
-    before = past(file)
-    assert [(one["author"], one["pin"]) for one in before[0]] == [("bob", None), ("ann", "signed")]
-    move(ann, way, f"{own}/sub", f"{team}/sub")
-    assert (past(f"{team}/sub/a"), ann.web.names(own)) == (before, [])
-
-
-def test_a_mover_keeps_versions_that_are_older_than_her_membership(people, places):
-    (ann, bob, _), (own, team) = people, places
-    expect(ann.web.put(f"{own}/sub/a", b"second"), 200)
-    bob.web.mkdir(late := f"{team}-late")
-    share(bob.web, late, ann.web, "editor", late)
-    ann.cli("mv", f"{own}/sub", late)
-    seen = [person.web.query("/versions", path=f"{late}/sub/a")["versions"] for person in (ann, bob)]
-    assert [[one["size"] for one in versions] for versions in seen] == [[6, 3], [6]]
-
-
-def test_an_offline_edit_follows_its_file(module_cluster, people, places):
-    (ann, bob, _), (own, team), laptop = people, places, module_cluster.sign_in("ann", "offline")
-    laptop("sync", "--once", top := laptop.sandbox.directory / "offline", "/")
-    (top / own[1:] / "sub/a").write_text("edited")
-    ann.cli("mv", f"{own}/sub", team)
-    laptop("sync", "--once", top, "/")
-    assert (bob.web.get(f"{team}/sub/a").text, ann.web.names(own)) == ("edited", [])
-
-
-def test_a_move_over_the_quota_shows_nothing(module_cluster, people, places):
-    ann, own, small = people[0], places[0], Person.join(module_cluster, "small")
-    module_cluster.admin("admin", "user", "quota", "small", "1MB")
-    small.web.mkdir("/tight")
-    share(small.web, "/tight", ann.web, "editor", f"{own}-tight")
-    for name in ("b", "c"):
-        expect(ann.web.put(f"{own}/sub/{name}", os.urandom(700_000)), 200)
-    before = small.web.query("/activity")
-    assert "quota" in ann.cli.refusal("mv", f"{own}/sub", f"{own}-tight")
-    assert (small.web.names("/tight"), small.trash(), small.web.query("/activity")) == ([], [], before)
-    ann.cli("rm", f"{own}/sub/c")
-    ann.cli("mv", f"{own}/sub", f"{own}-tight")
-    assert small.web.names("/tight/sub") == ["a", "b"]
-
-
-@pytest.mark.slow
-def test_a_move_outlives_its_client_and_the_node(cluster):
-    cluster.up("--no-search")
-    ann, bob, files = cluster.user("ann"), cluster.user("bob"), cluster.work / "files"
-    files.mkdir()
-    for number in range(10_000):
-        (files / str(number)).write_text(str(number))
-    ann("put", files, "/large")
-    bob("mkdir", "/team")
-    ann("shared", "add", f"id:{bob.json('share', '/team', 'ann', '--role', 'editor')['namespace']}", "/team")
-    moving = ann.spawn("mv", "/large", "/team")
-    assert eventually(lambda: ann.attempt("pin", "/large/0").code), "it is locked, or has gone"
-    moving.stop(signal.SIGKILL)
-    cluster.stop(signal.SIGKILL)
-    cluster.up("--no-search")
-    assert eventually(lambda: ann.attempt("ls", "/large").code)
-    assert [entry["name"] for entry in bob.json("ls", "/team")] == ["large"]
-    assert (len(bob.json("ls", "/team/large")), bob("cat", "/team/large/9999").text) == (10_000, "9999")
-    assert bob.json("trash", "list") == []
 
 
 def test_a_member_is_told_that_the_folder_has_moved(people, places):
@@ -247,8 +153,8 @@ def test_a_mover_is_warned_of_other_peoples_links(people, places, role, loss):
     expect(bob.web.put(f"{team}/sub/b", b"two"), 200)
     link(bob, f"{team}/sub/b")
     assert "have ended" not in ann.cli("mv", f"{team}/sub/b", team).output
-    asked = {"ns": "home", "path": team, "names": ["b"], "to_ns": "home", "to": own}
-    assert ann.web.post("/moves/preview", asked).json() == {"certain": [], "unknown": [], loss: ["b"]}
+    move = {"ns": "home", "path": team, "names": ["b"], "to_ns": "home", "to": own}
+    assert ann.web.post("/moves/preview", move).json() == {"certain": [], "unknown": [], loss: ["b"]}
     assert "have ended" in ann.cli("mv", f"{team}/b", own).output
 
 

@@ -25,9 +25,8 @@ use node::config::{NodeConfig, PortSecurity};
 use proto::archive::{ArchiveStatus, ControlArchive};
 use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
-use proto::protection::FoundAlarm;
 use types::limits::CLOCK_SKEW_WARNING_MS;
-use types::{Millis, counted, printable};
+use types::{Millis, counted};
 
 use crate::admin;
 use crate::limits::{DESCRIPTOR_COUNT_MIN, FREE_SIZE_WARN};
@@ -89,7 +88,6 @@ pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Pat
         let rules = session.cluster.fetch_rules(types::TenantId::FIRST).await.ok();
         let alarm = rules.and_then(|(_, removals)| removals.alarm());
         findings.extend(alarm.map(|(found, remedy)| Finding::bad("directory", found, remedy)));
-        findings.extend(session.cluster.find_alarms(None).await.unwrap_or_default().iter().map(open_alarm));
     }
     let config = config.map(|path| serve::load(env, path));
     let languages =
@@ -112,16 +110,6 @@ pub async fn run_checks(env: &Env, options: &SessionOptions, config: Option<&Pat
         }
     }
     findings
-}
-
-fn open_alarm(FoundAlarm { alarm, name, .. }: &FoundAlarm) -> Finding {
-    let place = if name.is_empty() { String::new() } else { format!(" in {}", printable(name)) };
-    let found = format!(
-        "a device of {} has destroyed at least {}{place}",
-        alarm.author,
-        counted(alarm.count, "file")
-    );
-    Finding::bad("alarms", found, "see `cloudsync alarm list`")
 }
 
 fn descriptors(limits: Option<(u64, u64)>) -> Finding {

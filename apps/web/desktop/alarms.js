@@ -24,7 +24,7 @@ export function alarmCards(folders, { web }) {
  * @param {Alarm} alarm
  * @param {Account['web']} web
  */
-function alarmCard({ device, text, since, needs_other_device, awaits_others }, web) {
+function alarmCard({ device, text, since, needs_other_device }, web) {
   const [part, isAccepting] = [`alarm ${device}`, accepting === device];
   /** @param {string} [value] */
   const setAccepting = (value) => () => {
@@ -41,14 +41,13 @@ function alarmCard({ device, text, since, needs_other_device, awaits_others }, w
       {},
       needs_other_device
         ? 'That is this computer. Disconnect it from the network, and answer the alarm on another device.'
-        : `What that device has changed is not downloaded until ${awaits_others ? 'the folder’s owner or a manager answers' : 'you answer'}.`,
+        : 'What that device has changed is not downloaded until you answer.',
       ` A rewind to ${moment(since)} is prepared, which undoes only that device’s changes.`,
     ),
     !web && soft('To see the command for it, run ', h('code', {}, 'cloudsync alarm list')),
     buttons(
-      web && (!awaits_others || needs_other_device) && link('Review and rewind', web, 'main'),
+      web && link('Review and rewind', web, 'main'),
       !needs_other_device &&
-        !awaits_others &&
         button(isAccepting ? 'Cancel' : 'This was me…', setAccepting(isAccepting ? undefined : device)),
     ),
     isAccepting && h('p', {}, 'The changes then reach this computer and your other devices.'),

@@ -53,7 +53,6 @@ export interface Alarm {
   text: string;
   since: number;
   needs_other_device: boolean;
-  awaits_others: boolean;
 }
 
 export interface Lock {

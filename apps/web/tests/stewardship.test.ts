@@ -187,16 +187,6 @@ test("a person's shared folder becomes a team folder, whose members and limit ar
   await button('Remove Cy Young').click();
   await text('Cy Young no longer has access.');
   expect((await detailsOf(cy.login)).reached).toEqual([]);
-  for (const [action, state, names] of [
-    ['Archive the folder', 'Archived', [name]],
-    ['Delete', 'Deleted', []],
-    ['Restore', 'Active', [name]],
-  ] as const) {
-    await manage(action);
-    await page.getByRole('dialog').getByRole('button', { name: action }).click();
-    await page.getByText(state, { exact: true }).waitFor();
-    expect((await bob.home.names('/')).filter((each) => each === name)).toEqual(names);
-  }
   await page.getByRole('link', { name: 'Team folders' }).click();
   await page.getByRole('link', { name }).waitFor();
 });
@@ -272,20 +262,6 @@ test('a bad list names its lines, and without email the first passwords are a do
   });
   await button('Done').click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-});
-
-test('a list that changes only groups can be imported', async () => {
-  await startOwnCluster();
-  await cluster.admin.send('POST', '/organisation/import?apply=true', 'login\na1', {
-    'Content-Type': 'text/csv',
-  });
-  await open('people');
-  await button('Import').click();
-  await preview(['login,groups,room', 'a1,Sales; Design,4']);
-  await text('a1: Design');
-  await text(/column "room" is ignored/);
-  await button('Import').click();
-  await text('Memberships changed: 2.');
 });
 
 test('a mass removal by a complete list is refused or paused until it is allowed, and SCIM gets a token', async () => {

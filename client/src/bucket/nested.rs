@@ -73,6 +73,6 @@ impl Bucket {
         }
         let [source, target] = [source, target].map(|key| Path::parse(&format!("/{key}")));
         let replace = if is_new { Expect::Absent } else { Expect::Any };
-        to.move_from(&self.blocks, (from, &source?, Expect::Any), (&target?, replace)).await
+        to.move_from(&self.blocks, (from, &source?), (&target?, replace)).await
     }
 }

@@ -17,7 +17,7 @@ pub struct Routed {
     /// The volume that applies it.
     pub volume: Arc<Namespace>,
     op: Op,
-    /// The volume that its source is in, if that is another and the change cannot be part of a batch.
+    /// The volume that its source is in, if that is another and the content has to be copied from there.
     copies_from: Option<Arc<Namespace>>,
     /// Each path in the volume with its path in the drive, for errors.
     paths: Vec<(Path, Path)>,
@@ -101,6 +101,7 @@ impl Drive {
             | Op::Remove { path, .. }
             | Op::Undelete { path }
             | Op::MkdirClosed { path, .. }
+            | Op::Arrive { path }
             | Op::Split { path, .. } => {
                 let (volume, inner) = self.resolve_entry(path).await?;
                 let paths = vec![(inner.clone(), std::mem::replace(path, inner))];
@@ -149,8 +150,8 @@ impl Drive {
         let Some(first) = changes.first() else { return Ok(Vec::new()) };
         assert!(changes[1..].iter().all(|change| change.can_join(first)), "one request goes to one volume");
         let results = match (&first.copies_from, &first.op) {
-            (Some(from), Op::Rename { source, expect, target, replace }) => {
-                vec![first.volume.move_from(&self.blocks, (from, source, *expect), (target, *replace)).await]
+            (Some(from), Op::Rename { source, target, replace, .. }) => {
+                vec![first.volume.move_by_copy(&self.blocks, (from, source), (target, *replace)).await]
             }
             (Some(from), Op::Copy { source, version, target, expect }) => {
                 vec![first.volume.copy_from(&self.blocks, (from, source, *version), (target, *expect)).await]
@@ -239,7 +240,7 @@ impl Drive {
         Ok(results)
     }
 
-    /// Moves an entry. A file keeps its versions, pins and comments, and its links where the caller may make those.
+    /// Moves an entry. A file keeps its versions and comments, and its pins and links where the caller may make those.
     pub async fn rename(&self, source: &Path, target: &Path, replace: Expect) -> Result<Done> {
         self.apply(Op::Rename {
             source: source.clone(),

@@ -6,10 +6,8 @@ use proto::drive::MOVED_IN;
 use proto::namespace::{Change, Place, Record};
 use types::{Name, NamespaceId};
 
+use crate::moves::MOVING;
 use crate::restore::{BACK, HELD};
-
-/// The name prefix under which earlier releases built the copy of a move. Journals still hold it.
-const MOVING: &str = ".moving-";
 
 /// A journal record with its volume.
 #[derive(Clone, Debug)]

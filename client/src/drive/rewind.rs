@@ -1,12 +1,11 @@
 //! Rewinds part of a drive: one job for the drive's own volumes, and one for each folder that was received.
 
 use futures::stream::{self, StreamExt, TryStreamExt};
-use proto::protection::FoundAlarm;
 use proto::rewind::{
     ListRewinds, PreviewRewind, RewindAction, RewindItem, RewindJob, RewindPreview, RewindRequest,
     StartRewind, Undoing,
 };
-use types::{Error, ErrorKind, Millis, Name, NamespaceId, Path, RequestId, Result};
+use types::{Error, ErrorKind, Millis, NamespaceId, Path, RequestId, Result};
 
 use super::Drive;
 use super::paths::above;
@@ -19,8 +18,6 @@ pub struct DriveRewind<'a> {
     cluster: &'a Cluster,
     /// Each request with the path of its namespace in the drive. Only the first must succeed.
     parts: Vec<(Path, RewindRequest)>,
-    /// So must these, which alarms are about. Each comes with whether it lies outside the drive.
-    alarmed: Vec<(NamespaceId, bool)>,
     is_bucket: bool,
 }
 
@@ -59,25 +56,22 @@ impl Drive {
             return Ok(DriveRewind {
                 cluster,
                 parts: self.rewind_jobs(path, id).await?.0.into_iter().map(undo).collect(),
-                alarmed: Vec::new(),
                 is_bucket,
             });
         }
-        let own = if received.is_empty() { Vec::new() } else { self.own_drives(top, &rest).await? };
         let mut parts = vec![(
             above(path, &rest),
             RewindRequest { namespace: top, path: rest, time, undoing: undoing.clone() },
         )];
+        let undoing = if matches!(undoing, Undoing::Own | Undoing::Everyone) {
+            Undoing::Person(me.to_owned())
+        } else {
+            undoing
+        };
         for (at, namespace) in received {
-            let undoing = match &undoing {
-                Undoing::Own | Undoing::Everyone if own.iter().all(|drive| drive.top.id() != namespace) => {
-                    Undoing::Person(me.to_owned())
-                }
-                other => other.clone(),
-            };
-            parts.push((at, RewindRequest { namespace, path: Path::root(), time, undoing }));
+            parts.push((at, RewindRequest { namespace, path: Path::root(), time, undoing: undoing.clone() }));
         }
-        Ok(DriveRewind { cluster, parts, alarmed: Vec::new(), is_bucket })
+        Ok(DriveRewind { cluster, parts, is_bucket })
     }
 
     /// The latest rewinds of the drive that holds a path, with those that members have made of its shared folders, newest
@@ -156,58 +150,7 @@ fn below(top: &Path, item: RewindItem) -> RewindItem {
     RewindItem { action: item.action, path: within(item.path), detail }
 }
 
-impl<'a> DriveRewind<'a> {
-    /// Undoes what the device of some alarms has done: in each one's drive since that began, and in the rest of `drive`
-    /// since the first did.
-    pub async fn of_alarms(
-        cluster: &'a Cluster,
-        drive: Option<&'a Drive>,
-        alarms: &[FoundAlarm],
-    ) -> Result<Self> {
-        let first = alarms.iter().map(|found| &found.alarm).min_by_key(|alarm| alarm.since);
-        let first = first.ok_or_else(|| {
-            Error::not_found("there is no open alarm about that device: rewind with --device and a time")
-        })?;
-        let undoing = Undoing::Device(first.device);
-        let mut rewind = match drive {
-            Some(drive) => drive.rewind(&Path::root(), first.since, undoing.clone(), "").await?,
-            None => Self { cluster, parts: Vec::new(), alarmed: Vec::new(), is_bucket: false },
-        };
-        for found in alarms {
-            let time = found.alarm.since;
-            for &namespace in &found.folders {
-                let known = rewind.parts.iter().position(|(_, part)| part.namespace == namespace);
-                rewind.alarmed.push((namespace, known.is_none()));
-                if let Some(at) = known {
-                    rewind.parts[at].1.time = time;
-                    continue;
-                }
-                let top = Name::parse(&found.name).and_then(|name| Path::root().join(name));
-                let part = RewindRequest { namespace, path: Path::root(), time, undoing: undoing.clone() };
-                rewind.parts.push((top.unwrap_or_else(|_| Path::root()), part));
-            }
-        }
-        if rewind.parts.is_empty() {
-            return Err(Error::denied(
-                "you may change nothing that this device has: ask the folder's managers",
-            ));
-        }
-        Ok(rewind)
-    }
-
-    /// Whether it changes a namespace that is not among the drive's files, where the drive's rewinds do not list it.
-    pub fn is_outside(&self, namespace: NamespaceId) -> bool {
-        self.alarmed.contains(&(namespace, true))
-    }
-
-    /// Passes over a folder that is closed to the caller, unless an alarm is about it.
-    fn unless_spared<T>(&self, part: &RewindRequest, result: Result<T>) -> Result<Option<T>> {
-        match self.alarmed.iter().any(|(id, _)| *id == part.namespace) {
-            true => result.map(Some),
-            false => unless_closed(result),
-        }
-    }
-
+impl DriveRewind<'_> {
     /// Whether it changes objects instead of files.
     pub fn is_of_bucket(&self) -> bool {
         self.is_bucket
@@ -232,7 +175,7 @@ impl<'a> DriveRewind<'a> {
             let preview = if at == 0 {
                 Some(preview?)
             } else {
-                self.unless_spared(&part.1, preview).map_err(|e| e.context(&part.0))?
+                unless_closed(preview).map_err(|e| e.context(&part.0))?
             };
             previews.extend(preview.map(|preview| (part, preview)));
         }
@@ -252,8 +195,8 @@ impl<'a> DriveRewind<'a> {
             };
             // Other people's folders get no record of a rewind that has nothing to do or to report there.
             if at > 0 {
-                let preview = self.cluster.ask_slowly(slot, &PreviewRewind(rewind.clone())).await;
-                let preview = self.unless_spared(rewind, preview);
+                let preview =
+                    unless_closed(self.cluster.ask_slowly(slot, &PreviewRewind(rewind.clone())).await);
                 if preview.map_err(partly)?.is_none_or(|RewindPreview { tally, .. }| {
                     tally.change_count() + tally.of(RewindAction::Skip) + tally.of(RewindAction::Keep) == 0
                 }) {

@@ -39,8 +39,6 @@ pub struct Volumes {
     pub mounts: Vec<DriveMount>,
     /// The top is a bucket of objects, which has no folders.
     pub is_bucket: bool,
-    /// The top is a folder that has become the caller's drive.
-    pub is_own_drive: bool,
 }
 
 impl Volumes {
@@ -186,7 +184,6 @@ impl Drive {
                 nested: Vec::new(),
                 mounts: Vec::new(),
                 is_bucket: true,
-                is_own_drive: false,
             });
         };
         let volume = |mount: &DriveMount| {
@@ -206,7 +203,6 @@ impl Drive {
             nested,
             mounts: page.mounts,
             is_bucket: false,
-            is_own_drive: page.is_own_drive,
         })
     }
 }
@@ -231,7 +227,6 @@ mod tests {
             nested: (2..30_000).map(volume).collect(),
             mounts: Vec::new(),
             is_bucket: false,
-            is_own_drive: false,
         };
         let named =
             |id| Vec::from_iter(volumes.named_by(id, volume(1).id).map(|(volume, seq)| (volume.id, seq)));

@@ -1,9 +1,7 @@
 //! What a synced folder or a mount asks, so that its work reaches no readers that its author did not see (I-READERS).
 
 use proto::forwards::HasMovedAway;
-use proto::moves::FetchFormerIds;
 use proto::seen::{ConfirmAccess, Seen};
-use types::limits::BATCH_OP_COUNT_MAX;
 use types::{InodeId, Result};
 
 use super::Namespace;
@@ -17,16 +15,6 @@ impl Namespace {
     /// Makes every later write through this handle one like [`Namespace::apply_all_seen`].
     pub fn write_as_of(&self, seen: Seen) {
         *self.access.lock().expect("lock poisoned") = Some(seen);
-    }
-
-    /// The ids that some entries had before they were moved here, each with the present one, oldest first.
-    pub async fn former_ids(&self, items: &[InodeId]) -> Result<Vec<(InodeId, InodeId)>> {
-        let mut pairs = Vec::new();
-        for batch in items.chunks(BATCH_OP_COUNT_MAX) {
-            let request = FetchFormerIds { namespace: self.id, items: batch.to_vec() };
-            pairs.extend(self.cluster.ask(self.id.slot(), &request).await?);
-        }
-        Ok(pairs)
     }
 
     /// Whether an item that has left this namespace was moved to other readers, rather than deleted.

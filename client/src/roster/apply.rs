@@ -62,22 +62,13 @@ impl Cluster {
     /// A directory's mass removal is applied and raises an alarm; an account list's is a `Conflict`, with nothing changed.
     /// An entry that is refused does not stop the others, and neither does a failure: the next plan has what is left.
     pub async fn apply_roster(&self, plan: RosterPlan) -> Result<RosterReport> {
-        let RosterPlan {
-            feed,
-            tenant,
-            removal_count,
-            people,
-            groups,
-            mut principals,
-            problems,
-            warnings,
-            grouped,
-        } = plan;
+        let RosterPlan { feed, tenant, removal_count, people, groups, mut principals, problems, warnings } =
+            plan;
         if feed == DirectoryFeed::List && removal_count > 0 {
             let counted = self.provision(tenant, RosterStep::CountRemovals(removal_count)).await?;
             counted.results.into_iter().collect::<Result<()>>()?;
         }
-        let mut report = RosterReport { problems, warnings, grouped, ..RosterReport::default() };
+        let mut report = RosterReport { problems, warnings, ..RosterReport::default() };
         let width = if feed == DirectoryFeed::List { LIST_IN_FLIGHT_MAX } else { ROSTER_IN_FLIGHT_MAX };
         // Those who leave or are renamed give up their names first.
         let (new, old): (Vec<_>, Vec<_>) = people.into_iter().partition(|step| step.entry.is_new);
@@ -87,10 +78,7 @@ impl Cluster {
             let applied: Vec<_> = stream::iter(applied).buffered(width).collect().await;
             for (PersonStep { entry, place, disables, is_silent, .. }, done) in steps.into_iter().zip(applied)
             {
-                // A new account may have got another login, and the first may be a stranger's.
-                let has_groups = report.grouped.remove(&place).is_some();
                 let Some((login, password)) = report.note(done, &place) else { continue };
-                report.grouped.extend(has_groups.then(|| (place, login.clone())));
                 principals.insert(entry.source.id, Principal::User(login.clone()));
                 match (entry.is_new, disables) {
                     (true, _) => report.created.push((login, password)),
@@ -170,7 +158,7 @@ impl Cluster {
 }
 
 impl RosterReport {
-    pub(super) fn note<T>(&mut self, done: Result<T>, place: &str) -> Option<T> {
+    fn note<T>(&mut self, done: Result<T>, place: &str) -> Option<T> {
         done.map_err(|e| self.problems.push(e.context(place))).ok()
     }
 }

@@ -1,7 +1,5 @@
 //! What a directory says, what the cluster has, and what was done about it.
 
-use std::collections::BTreeMap;
-
 use proto::groups::GroupMember;
 use proto::roster::{DirectoryFeed, GroupProfile, PersonRecord};
 use types::limits::LABEL_SIZE_MAX;
@@ -64,8 +62,6 @@ pub struct RosterPerson {
     pub details: String,
     /// Where it stands, for messages: a line, or a distinguished name.
     pub place: String,
-    /// What an account list calls the groups that they are in.
-    pub groups: Vec<String>,
 }
 
 impl RosterPerson {
@@ -126,17 +122,6 @@ pub struct RosterChange {
     pub new: RosterValues,
 }
 
-/// A membership that an account list begins or ends.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RosterMembership {
-    /// For a new account in a preview, the first that would be tried.
-    pub login: Login,
-    /// What people call the group.
-    pub group: String,
-    /// `false` if it ends.
-    pub joins: bool,
-}
-
 /// What was done.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -155,10 +140,6 @@ pub struct RosterReport {
     pub warnings: Vec<String>,
     /// Only in a preview: the values of each account that is created, changed or disabled.
     pub values: Vec<RosterChange>,
-    /// What an account list's groups have changed.
-    pub memberships: Vec<RosterMembership>,
-    /// The accounts of the entries that name groups and were not refused, by their places.
-    pub(crate) grouped: BTreeMap<String, Login>,
 }
 
 impl RosterReport {

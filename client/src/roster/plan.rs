@@ -31,8 +31,6 @@ pub struct RosterPlan {
     pub(super) principals: BTreeMap<String, Principal>,
     pub(super) problems: Vec<Error>,
     pub(super) warnings: Vec<String>,
-    /// The accounts of the entries that name groups, by their places.
-    pub(super) grouped: BTreeMap<String, Login>,
 }
 
 impl RosterPlan {
@@ -53,10 +51,10 @@ impl RosterPlan {
                 "the id {id:?} does not stand for exactly one entry, so nothing was changed"
             )));
         }
-        let (feed, tenant, (people, groups, principals, problems, warnings, grouped)) =
+        let (feed, tenant, (people, groups, principals, problems, warnings)) =
             (roster.feed, roster.tenant, Default::default());
         let mut plan =
-            Self { feed, tenant, removal_count: 0, people, groups, principals, problems, warnings, grouped };
+            Self { feed, tenant, removal_count: 0, people, groups, principals, problems, warnings };
         let enabled = plan.add_people(roster, known);
         plan.warnings = [roster.warnings.clone(), doubtful_addresses(&plan.people, known)].concat();
         let (members, removed) = plan.add_groups(roster, known);
@@ -81,8 +79,6 @@ impl RosterPlan {
             problems: self.problems.clone(),
             warnings: self.warnings.clone(),
             values: self.people.iter().filter(|step| !step.is_silent).map(PersonStep::change).collect(),
-            memberships: Vec::new(),
-            grouped: self.grouped.clone(),
         }
     }
 
@@ -151,9 +147,8 @@ impl RosterPlan {
             let is_foreign =
                 |it: &&PersonRecord| self.feed == DirectoryFeed::List && !it.may_be_adopted(self.feed, "");
             if roster.scope != RosterScope::Additions
-                && let Some(same) = holder.filter(is_foreign).filter(|it| is_described(it, person))
+                && holder.filter(is_foreign).is_some_and(|it| is_described(it, person))
             {
-                self.add_grouped(person, Some(same));
                 continue;
             }
             let found = match check(person) {
@@ -223,22 +218,9 @@ impl RosterPlan {
         }
     }
 
-    /// Notes whose groups an entry names. Those of somebody whom it disables stay as they are.
-    fn add_grouped(&mut self, person: &RosterPerson, record: Option<&PersonRecord>) {
-        let is_fit = |it: &PersonRecord| {
-            it.info.tenant == self.tenant && !matches!(it.info.state, AccountState::Deleted(_))
-        };
-        if !person.groups.is_empty() && !person.is_disabled && record.is_none_or(is_fit) {
-            let login =
-                record.map_or_else(|| Login::derived(&person.user_name, 0), |it| it.info.login.clone());
-            self.grouped.insert(person.place.clone(), login);
-        }
-    }
-
     fn add_person(&mut self, person: &RosterPerson, record: Option<&PersonRecord>) {
-        self.add_grouped(person, record);
         let is_list = self.feed == DirectoryFeed::List;
-        let RosterPerson { id, mut user_name, name, email, is_disabled, quota, details, place, .. } =
+        let RosterPerson { id, mut user_name, name, email, is_disabled, quota, details, place } =
             person.clone();
         let mut source = DirectorySource::new(self.feed, if is_list { folded(&user_name) } else { id });
         (source.is_disabled, source.details) = (is_disabled, details);

@@ -5,26 +5,23 @@
 use std::collections::BTreeMap;
 
 use csv::{ReaderBuilder, StringRecord, WriterBuilder};
-use encoding_rs::WINDOWS_1252;
 use proto::accounts::{AccountInfo, AccountState};
 use proto::roster::{DirectoryFeed, folded};
-use types::limits::LABEL_SIZE_MAX;
-use types::{Error, Login, Result, TenantId, decode_text_file, parse_size};
+use types::{Error, Login, Result, TenantId, parse_size};
 
 use super::entries::{Roster, RosterPerson, RosterScope, check};
 use crate::limits::{LIST_ERROR_COUNT_MAX, LIST_ROW_LENGTH_MAX, ROSTER_ENTRY_COUNT_MAX};
 
-/// Columns in output order, which lacks the last. Input can use any order.
-const COLUMNS: [&str; 7] = ["login", "name", "email", "tenant", "quota", "state", "groups"];
+/// Columns in output order. Input can use any order.
+const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"];
 /// For each column, the parts of other headings that may mean it.
-const LOOKALIKES: [&[&str]; 7] = [
+const LOOKALIKES: [&[&str]; 6] = [
     &[],
     &["name"],
     &["mail"],
     &["tenant"],
     &["quota"],
     &["state", "status", "active", "enabled", "disabled", "deleted", "locked", "suspended"],
-    &["group", "grupp", "memberof"],
 ];
 /// Spreadsheets choose the delimiter by locale.
 const DELIMITERS: [u8; 3] = *b",;\t";
@@ -59,7 +56,7 @@ const TOTAL_LABELS: [&str; 22] = [
 pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     let failed = |e: csv::Error| Error::internal(format!("writing CSV: {e}"));
     let mut writer = WriterBuilder::new().from_writer(Vec::new());
-    writer.write_record(&COLUMNS[..COLUMNS.len() - 1]).map_err(failed)?;
+    writer.write_record(COLUMNS).map_err(failed)?;
     for account in accounts {
         let quota = account.quota.map(|quota| quota.to_string()).unwrap_or_default();
         let state = match account.state {
@@ -75,40 +72,8 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     String::from_utf8(bytes).map_err(|e| Error::internal(format!("writing CSV: {e}")))
 }
 
-/// Parses a file with an account list into a roster for each tenant, and reports the invalid lines.
-pub fn from_saved_csv(bytes: &[u8], scope: RosterScope) -> Result<Vec<Roster>> {
-    let (text, is_guessed) = decode(bytes)?;
-    let mut rosters = from_csv(&text, scope)?;
-    if let Some(first) = rosters.first_mut().filter(|_| is_guessed) {
-        first
-            .warnings
-            .push("the list is not UTF-8, so it was read as Windows-1252: check the names".to_owned());
-    }
-    Ok(rosters)
-}
-
-/// The text, and whether it was taken for Windows-1252, in which Excel saves CSV.
-fn decode(bytes: &[u8]) -> Result<(String, bool)> {
-    // Only UTF-16 has NUL bytes. A file with some UTF-8 in it is damaged, and not in another encoding.
-    let is_legacy = || {
-        !bytes.contains(&0)
-            && std::str::from_utf8(bytes).is_err()
-            && bytes.utf8_chunks().all(|part| part.valid().is_ascii())
-    };
-    let (mark, is_guessed) = match bytes {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => (&b""[..], false),
-        [_, 0, ..] => (&b"\xff\xfe"[..], false),
-        [0, _, ..] => (&b"\xfe\xff"[..], false),
-        _ => (&b""[..], is_legacy()),
-    };
-    let text = match is_guessed {
-        true => decode_text_file(WINDOWS_1252.decode_without_bom_handling(bytes).0.as_bytes()),
-        false => decode_text_file(&[mark, bytes].concat()),
-    };
-    Ok((text?, is_guessed))
-}
-
-fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
+/// Parses an account list into a roster for each tenant, and reports the invalid lines.
+pub fn from_csv(text: &str, scope: RosterScope) -> Result<Vec<Roster>> {
     let (mut header, mut errors): (Option<Header>, _) = (None, Vec::new());
     let (mut rosters, mut lines) = (BTreeMap::new(), BTreeMap::new());
     for record in records(text)? {
@@ -259,7 +224,7 @@ impl Header {
                 None => return Err(Error::invalid(format!("{cell:?} is in a column without a name"))),
             }
         }
-        let [login, name, email, tenant, quota, state, groups] = cells;
+        let [login, name, email, tenant, quota, state] = cells;
         if is_total(login) && !email.contains('@') && state.is_empty() {
             return Err(Error::invalid(format!(
                 "{login:?} looks like a total row: remove it, or, if it is a person, give it an email address or the \
@@ -298,21 +263,9 @@ impl Header {
                     )));
                 }
             },
-            groups: group_labels(groups)?,
             ..RosterPerson::default()
         };
         check(&person).map(|()| (tenant, person))
-    }
-}
-
-/// The names in a cell, which may have one on each line.
-fn group_labels(cell: &str) -> Result<Vec<String>> {
-    let labels = Vec::from_iter(cell.split([',', ';', '|', '\n']).map(str::trim).filter(|it| !it.is_empty()));
-    match labels.iter().any(|it| it.len() > LABEL_SIZE_MAX || it.contains(char::is_control)) {
-        true => Err(Error::invalid(format!(
-            "a group's name must have at most {LABEL_SIZE_MAX} bytes, and no control characters"
-        ))),
-        false => Ok(labels.into_iter().map(str::to_owned).collect()),
     }
 }
 
@@ -395,25 +348,6 @@ mod tests {
             "{warnings:?}"
         );
         assert!(from_csv("login,Status\nann,disabled").unwrap_err().message().contains("may mean state"));
-    }
-
-    #[test]
-    fn a_list_is_read_in_the_encodings_that_people_save_it_in() {
-        let text = "login;name;groups\r\nann;Müller €;\"Sales; R&D,Büro\"\r\n";
-        let wide = |text: &str, unit: fn(u16) -> [u8; 2]| Vec::from_iter(text.encode_utf16().flat_map(unit));
-        for (bytes, warning_count) in [
-            (text.as_bytes().to_vec(), 0),
-            (WINDOWS_1252.encode(text).0.into_owned(), 1),
-            (wide(&format!("\u{feff}{text}"), u16::to_le_bytes), 0),
-            (wide(text, u16::to_le_bytes), 0),
-            (wide(text, u16::to_be_bytes), 0),
-        ] {
-            let roster = from_saved_csv(&bytes, RosterScope::Additions).unwrap().remove(0);
-            assert_eq!((roster.people[0].name.as_str(), roster.warnings.len()), ("Müller €", warning_count));
-            assert_eq!(roster.people[0].groups, ["Sales", "R&D", "Büro"]);
-        }
-        let mixed = [text.as_bytes(), &b"bob;M\xf6ller;\r\n"[..]].concat();
-        assert!(from_saved_csv(&mixed, RosterScope::Additions).unwrap_err().message().contains("line 3"));
     }
 
     #[test]

@@ -54,13 +54,11 @@ pub use lan::LanArgs;
 pub use locks::LockCommand;
 pub use moment::MomentArgs;
 pub use mount::MountArgs;
-pub use organisation::{
-    AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam, AdminTenant, RuleChanges, TeamChanges,
-};
+pub use organisation::{AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam, RuleChanges};
 pub use people::{
-    AccessCommand, AdminUser, AuditCommand, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
-    DeviceSelector, GroupCommand, ImportRequest, LoginRequest, LoginTarget, PasswordArgs, Quota,
-    TokenCommand, bytes,
+    AccessCommand, AdminTenant, AdminUser, AuditCommand, AuditRequest, BreakGlassRequest, CodesCommand,
+    DeviceCommand, DeviceSelector, GroupCommand, ImportRequest, LoginRequest, LoginTarget, PasswordArgs,
+    Quota, TokenCommand, bytes,
 };
 pub use plan::PlanArgs;
 pub use preview::ExtractArgs;

@@ -33,7 +33,7 @@ pub fn advice_if_stopped(command: &Command) -> Option<&'static str> {
 pub fn advice_if_unfinished(command: &Admin) -> Option<&'static str> {
     match command {
         Admin::Import(_)
-        | Admin::Team(AdminTeam::Rename { .. } | AdminTeam::Set(_))
+        | Admin::Team(AdminTeam::Rename { .. })
         | Admin::User(AdminUser::HandOver { yes: true, .. } | AdminUser::Erase { yes: true, .. }) => {
             Some("a part may be done; run the same command again")
         }

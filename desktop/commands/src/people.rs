@@ -19,7 +19,6 @@ mod report;
 mod routes;
 mod rules;
 mod share;
-mod teams;
 mod webhook;
 
 use device::Session;
@@ -32,8 +31,7 @@ use ask::{ask, prompt_hidden};
 pub use self::rules::rules;
 pub use accounts::{audit, audit_listing, break_glass, tenant, user};
 pub use login::login;
-pub use organisation::{directory, links, service};
-pub use teams::team;
+pub use organisation::{directory, links, service, team};
 
 use crate::args::{CodesCommand, Command, PasswordArgs};
 use crate::exit::{self, Failure};

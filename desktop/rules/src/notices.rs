@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::notices::{AlarmNotice, LockNotice, NoticeCursor, NoticeUpdate};
-use proto::protection::{Alarm, AlarmKind, AlarmStanding};
+use proto::protection::{Alarm, AlarmKind};
 use serde::{Deserialize, Serialize};
 use types::{DeviceId, InodeId, Millis, NamespaceId, Seq, counted};
 
@@ -119,9 +119,6 @@ pub struct ShownAlarm {
     pub is_own: bool,
     /// It accuses this device of encrypting, so only another one can dismiss it.
     pub needs_other_device: bool,
-    /// The folder is not the user's to decide on, so its owner or a manager has to answer.
-    #[serde(default)]
-    pub awaits_others: bool,
 }
 
 impl From<&AlarmNotice> for ShownAlarm {
@@ -136,18 +133,19 @@ impl From<&AlarmNotice> for ShownAlarm {
             since,
             is_own: notice.device_name.is_some(),
             needs_other_device,
-            awaits_others: notice.standing != AlarmStanding::Steward,
         }
     }
 }
 
 impl ShownAlarm {
     /// What has happened, and the commands that answer it, one to a line.
-    pub fn lines(&self) -> Vec<String> {
-        let Self { device, text, .. } = self;
-        let mut lines = vec![format!("alarm: {text}")];
-        if self.is_own || !self.awaits_others {
-            lines.push(match self.is_own {
+    pub fn lines(&self) -> [String; 4] {
+        let Self { device, since, text, .. } = self;
+        let command = format!("cloudsync --namespace id:{}", NamespaceId(self.namespace));
+        let place = if self.needs_other_device { ", on another device" } else { "" };
+        [
+            format!("alarm: {text}"),
+            match self.is_own {
                 true => {
                     format!("if that was not meant, sign the device out: cloudsync device remove {device}")
                 }
@@ -155,24 +153,11 @@ impl ShownAlarm {
                     "if that was not meant, tell its owner, or end their access with `cloudsync unshare`"
                         .to_owned()
                 }
-            });
-            lines.push(format!("and undo its changes: {}", remedy(device)));
-        }
-        let place = if self.needs_other_device { ", on another device" } else { "" };
-        lines.push(match self.awaits_others {
-            true => "its changes are held back until the folder's owner or a manager ends the alarm".to_owned(),
-            false => format!(
-                "to end the alarm and accept what is left{place}: cloudsync --namespace id:{} alarm dismiss {device}",
-                NamespaceId(self.namespace)
-            ),
-        });
-        lines
+            },
+            format!("and undo its changes: {command} rewind / --device {device} --to {} --yes", since.0),
+            format!("to end the alarm and accept what is left{place}: {command} alarm dismiss {device}"),
+        ]
     }
-}
-
-/// The command that undoes all that a device has done since it caused its alarms.
-pub fn remedy(device: impl std::fmt::Display) -> String {
-    format!("cloudsync rewind --alarm {device} --yes")
 }
 
 /// What an alarm says has happened.
@@ -182,7 +167,5 @@ pub fn describe(alarm: &Alarm, device_name: Option<&str>) -> String {
         None => format!("a device of {}", alarm.author.strip_prefix("user/").unwrap_or(&alarm.author)),
     };
     let did = if alarm.kind == AlarmKind::Encryption { "encrypted" } else { "deleted" };
-    let example =
-        if alarm.example.is_empty() { String::new() } else { format!(", such as {}", alarm.example) };
-    format!("{who} has {did} at least {}{example}", counted(alarm.count, "file"))
+    format!("{who} has {did} at least {}, such as {}", counted(alarm.count, "file"), alarm.example)
 }

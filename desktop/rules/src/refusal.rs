@@ -1,6 +1,6 @@
 //! What it means when the cluster does not take a change.
 
-use types::{Error, ErrorCause, ErrorCode, ErrorKind, Result, reason};
+use types::{Error, ErrorCause, ErrorCode, ErrorKind, Result};
 
 /// The kinds of refusal that a device treats differently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,29 +47,6 @@ impl Refusal {
 /// Whether the user has lost a shared folder, so that its files leave the device. No other refusal removes anything.
 pub fn ends_access(error: &Error) -> bool {
     error.finer_cause() == Some(ErrorCause::AccessEnded)
-}
-
-/// Whether a refused move may be made as a copy and a deletion. Not if that would show a part of it, pass a lock, or give
-/// a shared folder other readers.
-pub fn may_copy_instead(error: &Error) -> bool {
-    let stopped = [reason::being_edited(&""), reason::move_interrupted(), reason::moved_without_shares()];
-    !matches!(Refusal::of(error), Refusal::Locked | Refusal::NoRoom | Refusal::Offline)
-        && !would_change_readers(error)
-        && !has_reason(error, &stopped)
-}
-
-/// Whether a move was refused because a shared folder in it has to stay with its owner.
-pub fn would_change_readers(error: &Error) -> bool {
-    has_reason(error, &[reason::stays_with_owner(&"")])
-}
-
-/// Whether a move has taken place, though some of its links or members are missing.
-pub fn has_moved_anyway(error: &Error) -> bool {
-    has_reason(error, &[reason::moved_without_shares()])
-}
-
-fn has_reason(error: &Error, reasons: &[reason::ErrorReason]) -> bool {
-    error.reason().is_some_and(|found| reasons.iter().any(|one| one.id() == found.id()))
 }
 
 /// Why a whole folder cannot be followed, for its user.

@@ -3,10 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
-use client::SharingLoss;
 use client::premises::{Premises, write_if};
 use env::mutant::Mutant;
-use proto::drive::Leaving;
 use proto::namespace::{Done, Mode, Op};
 use proto::seen::Seen;
 use types::limits::KIB;
@@ -15,6 +13,9 @@ use types::{InodeId, NamespaceId, Path, Result, Seq};
 use crate::item::{Data, ItemId};
 use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
 use crate::remote::Remote;
+
+/// By namespace, the entries that have moved to another owner, each with its copy.
+pub type ItemForwards = BTreeMap<NamespaceId, Vec<(InodeId, InodeId)>>;
 
 /// The purpose of a commit request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +40,7 @@ pub struct Request {
     mode: Mode,
     parents: Premises,
     ops: Vec<Op>,
+    forwards: ItemForwards,
 }
 
 /// One commit request.
@@ -59,6 +61,8 @@ pub struct Batch {
     /// The directories that it puts entries into.
     parents: Premises,
     size: usize,
+    /// Recorded before it deletes those entries.
+    forwards: ItemForwards,
 }
 
 /// The requests that are being built, are in flight, or wait for the journal.
@@ -109,8 +113,18 @@ impl Commits {
             self.batches.iter().find(|(_, batch)| purpose == BatchPurpose::Changes && batch.takes(namespace));
         let number = open.map_or(self.count + 1, |(number, _)| *number);
         self.count = self.count.max(number);
-        let (items, paths, parents) = Default::default();
-        let new = Batch { namespace, purpose, items, seq: None, ops: Vec::new(), paths, parents, size: 0 };
+        let (items, paths, parents, forwards) = Default::default();
+        let new = Batch {
+            namespace,
+            purpose,
+            items,
+            seq: None,
+            ops: Vec::new(),
+            paths,
+            parents,
+            size: 0,
+            forwards,
+        };
         let batch = self.batches.entry(number).or_insert(new);
         batch.size += ops.iter().map(size_of_op).sum::<usize>();
         batch.paths.extend(ops.iter().flat_map(paths_of).cloned());
@@ -128,6 +142,15 @@ impl Commits {
         }
     }
 
+    /// Names the copies of what goes with the deletion that was just added.
+    pub fn add_forwards(&mut self, id: ItemId, forwards: ItemForwards) {
+        if let Some(batch) = self.batches.values_mut().find(|batch| batch.items.last() == Some(&id)) {
+            forwards
+                .into_iter()
+                .for_each(|(namespace, pairs)| batch.forwards.entry(namespace).or_default().extend(pairs));
+        }
+    }
+
     /// Removes and returns the operations that have not been sent, with their request's number.
     pub fn take_unsent(&mut self) -> Vec<(u64, Request)> {
         let unsent = self.batches.iter_mut().filter(|(_, batch)| !batch.ops.is_empty());
@@ -136,6 +159,7 @@ impl Commits {
             mode: if batch.purpose == BatchPurpose::Changes { Mode::PerItem } else { Mode::Atomic },
             parents: std::mem::take(&mut batch.parents),
             ops: std::mem::take(&mut batch.ops),
+            forwards: std::mem::take(&mut batch.forwards),
         };
         unsent.map(|(number, batch)| (*number, request(batch))).collect()
     }
@@ -169,19 +193,13 @@ impl Batch {
 }
 
 impl Request {
-    /// What its move from another namespace, if it is one, would do to links.
-    pub async fn sharing_loss(&self, remote: &dyn Remote) -> SharingLoss {
-        let [Op::MoveFrom { from, source: Leaving::Entry(path, _), .. }] = &self.ops[..] else {
-            return SharingLoss::None;
-        };
-        // The move itself reports any failure.
-        remote.sharing_loss(self.namespace, *from, path).await.unwrap_or(SharingLoss::None)
-    }
-
     /// Sends the operations, if their directories are the expected ones and access has lasted since `seen`. Returns a
     /// result for each.
     pub async fn send(self, remote: &dyn Remote, seen: Seen) -> Result<Vec<Result<Done>>> {
-        let Self { namespace, mode, parents, ops } = self;
+        let Self { namespace, mode, parents, ops, forwards } = self;
+        for (holder, pairs) in forwards {
+            remote.forward(holder, pairs).await?;
+        }
         let parents = if Mutant::WriteByName.is_planted() { Premises::new() } else { parents };
         write_if(parents, mode, ops, |mode, ops| remote.write_seen((namespace, seen), mode, ops)).await
     }

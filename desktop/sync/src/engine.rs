@@ -31,18 +31,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use client::SharingLoss;
+use client::{LeavingShares, SharingLoss};
 use env::Env;
 use env::mutant::Mutant;
 use env::time::Instant;
 use env::volume::{HintSink, Volume};
 use futures::future::{BoxFuture, FutureExt, try_join};
-use proto::namespace::{Attributes, Change, Done, Entry};
+use proto::namespace::{Attributes, Done};
 use proto::notices::NoticeUpdate;
 use proto::streaming::JournalNews;
 use rules::git::GitPath;
 use tokio::sync::oneshot;
-use types::{InodeId, NamespaceId, Result};
+use types::{NamespaceId, Result};
 
 use crate::activity::{ActivityLog, RunningTransfer};
 use crate::apply::Unsynced;
@@ -55,7 +55,7 @@ use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
 use crate::holds::{Asked, Departure, Holds};
 use crate::item::{Data, Fingerprint, ItemId, ROOT, Side};
-use crate::journal::{FormerIds, Journal, Query, QueryId, Reply};
+use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX, UNWATCHED_SCAN_PERIOD};
 use crate::local::LocalFolder;
 use crate::notices::Notices;
@@ -95,8 +95,10 @@ pub enum Event {
     Compared(ItemId, Result<Vec<(ItemId, Fingerprint, Data)>>),
     /// It has listed the entries of a namespace that have links.
     Linked(NamespaceId, Result<LinkedItems>),
-    /// It has said whether an item with shared folders may be copied and deleted.
-    Surveyed(ItemId, Result<()>),
+    /// It has examined an item that is to go to another owner.
+    Surveyed(ItemId, Result<Option<LeavingShares>>),
+    /// The copy at this path was given that item's links and members.
+    Shared(String, Result<SharingLoss>),
     /// Anything may have changed, on either side.
     Refresh,
     /// Whatever has blocked an item may have ended.
@@ -119,10 +121,8 @@ pub enum Event {
     Traced(ItemId, GitPath, Result<bool>),
     /// This upload's chunks are no longer being downloaded.
     Prefetched(u64),
-    /// Some entries of this reply have had other ids.
-    Renumbered(FormerIds, Box<Event>),
-    /// The cluster has answered a commit request, which may have been a move that ends links.
-    Committed(u64, SharingLoss, Result<Vec<Result<Done>>>),
+    /// The cluster has answered a commit request.
+    Committed(u64, Result<Vec<Result<Done>>>),
     /// A transfer has finished.
     Prepared(ItemId, StepResult<Prepared>),
 }
@@ -336,6 +336,7 @@ impl Engine {
             Event::Surveyed(id, answer) => {
                 _ = self.holds.surveys.insert(id, Asked::answered(answer, self.now))
             }
+            Event::Shared(path, loss) => self.note_shared(path, loss),
             Event::Purged(paths) => self.purged(&paths),
             Event::Counted(top, count) => self.counted(top, count),
             Event::Refresh => {
@@ -380,17 +381,7 @@ impl Engine {
             }
             Event::Traced(id, found, is_foreign) => self.traced(id, &found, is_foreign)?,
             Event::Prefetched(upload) => self.prefetches.ended(upload, self.now),
-            Event::Renumbered(former, reply) => {
-                self.journal.former = former;
-                self.handle(*reply)?;
-                self.journal.former.clear();
-            }
-            Event::Committed(number, loss, results) => {
-                if results.as_ref().is_ok_and(|results| results.iter().all(Result::is_ok)) {
-                    self.note_loss(number, loss)?;
-                }
-                self.committed(number, results)?;
-            }
+            Event::Committed(number, results) => self.committed(number, results)?,
             Event::Prepared(id, result) => self.transferred(id, result)?,
         }
         self.schedule.wake(&self.store.take_changed());
@@ -454,7 +445,6 @@ impl Engine {
         let (known, top) = (self.prefetches.known(id.0), self.journal.top_inode(id.0));
         let seen = self.notices.boards.get(&id.0).map(|board| board.seen()).unwrap_or_default();
         let access = self.journal.pairing(namespace).seen.filter(|_| !Mutant::RegainReplays.is_planted());
-        let asked = remote.clone();
         let reply = async move {
             let reply = match query {
                 Query::Open { path, creates } => {
@@ -479,7 +469,7 @@ impl Engine {
             };
             Event::Reply(id, reply)
         };
-        self.jobs.push(reply.then(move |reply| renumbered(asked, (id, namespace), reply)).boxed());
+        self.jobs.push(reply.boxed());
     }
 
     fn is_idle(&self) -> bool {
@@ -491,7 +481,7 @@ impl Engine {
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
         let is_working = is_working || !self.counting.is_empty() || !self.holds.git.indexing.is_empty();
-        let is_working = is_working || self.notices.settling.is_some();
+        let is_working = is_working || self.notices.settling.is_some() || self.holds.sharing_count > 0;
         let is_working = is_working || !self.holds.git.tracing.is_empty();
         let is_scanning = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
         let is_deleting =
@@ -518,34 +508,5 @@ impl Engine {
             Some(self.next_purge),
         ];
         planning.chain(others).chain([has_work.then_some(self.now)]).flatten().min()
-    }
-}
-
-/// Adds the former ids of the entries in a reply that a move has given new ones.
-async fn renumbered(remote: Arc<dyn Remote>, (id, namespace): (QueryId, NamespaceId), reply: Event) -> Event {
-    let moved = |entry: &Entry| (entry.flags & Entry::HAS_MOVED != 0).then_some(entry.inode);
-    let items: Vec<InodeId> = match &reply {
-        Event::Reply(_, Ok(Reply::Listed(page))) => page.entries.iter().filter_map(moved).collect(),
-        Event::Followed(_, _, news, _) => {
-            let arrived = news.page.records.iter().filter_map(|record| match &record.change {
-                Change::Returned { entry, .. } => moved(entry),
-                _ => None,
-            });
-            arrived.collect()
-        }
-        _ => Vec::new(),
-    };
-    if items.is_empty() {
-        return reply;
-    }
-    match remote.former_ids(namespace, &items).await {
-        Ok(pairs) => {
-            let mut former = FormerIds::new();
-            pairs.into_iter().for_each(|(old, new)| former.entry(new).or_default().push(old));
-            Event::Renumbered(former, Box::new(reply))
-        }
-        Err(error) if error.is_transient() => Event::Reply(id, Err(error)),
-        // They count as new entries.
-        Err(_) => reply,
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use client::LeavingShares;
 use env::time::Instant;
 use rules::closed_copies::CopyFinder;
 use types::{NamespaceId, Nanos, Result};
@@ -45,8 +46,12 @@ pub struct Holds {
     pub compared: BTreeMap<ItemId, bool>,
     /// By namespace, the entries with links.
     pub linked: BTreeMap<NamespaceId, Asked<Result<LinkedItems>>>,
-    /// Whether an item with shared folders may be copied and deleted.
-    pub surveys: BTreeMap<ItemId, Asked<Result<()>>>,
+    /// Whether an item may go to another owner, and what it has to take along.
+    pub surveys: BTreeMap<ItemId, Asked<Result<Option<LeavingShares>>>>,
+    /// The originals that are on their way there, each with its copy.
+    pub leaving: BTreeMap<ItemId, (ItemId, LeavingShares)>,
+    /// The number of copies that are being shared.
+    pub sharing_count: usize,
 }
 
 /// The circumstances under which a folder leaves this device.

@@ -47,9 +47,6 @@ pub struct Pairing {
 /// One for each namespace that is followed, or whose files are still on disk.
 pub type Pairings = BTreeMap<NamespaceId, Pairing>;
 
-/// The ids that entries had before a move, oldest first, by their present ones.
-pub type FormerIds = BTreeMap<InodeId, Vec<InodeId>>;
-
 /// Matches a reply to its query: the follower, and a number that is never reused.
 pub type QueryId = (ItemId, u64);
 
@@ -78,8 +75,6 @@ pub struct Journal {
     pub retimed: Vec<ItemId>,
     /// The items that may have to be cleared from the disk, each with the namespace that it came from.
     pub ending: BTreeMap<ItemId, NamespaceId>,
-    /// Those of the reply that is being applied.
-    pub former: FormerIds,
     pairings: Pairings,
     query_count: u64,
 }
@@ -99,15 +94,7 @@ impl Journal {
             ending.extend(item.mount().filter(|_| item.has_departed()).map(|namespace| (*id, namespace)));
         }
         let pairings = store.setting(PAIRINGS)?.unwrap_or_default();
-        Ok(Self {
-            followers,
-            creating,
-            retimed: Vec::new(),
-            ending,
-            former: FormerIds::new(),
-            pairings,
-            query_count: 0,
-        })
+        Ok(Self { followers, creating, retimed: Vec::new(), ending, pairings, query_count: 0 })
     }
 
     /// Stores the positions, in the same transaction as the tree.
@@ -153,9 +140,8 @@ impl Journal {
         else {
             return Ok(());
         };
-        let Self { followers, creating, retimed, ending, former, pairings, .. } = self;
-        let mut replay =
-            Replay { followers, creating, retimed, ending, former, store, top, splits: Vec::new() };
+        let Self { followers, creating, retimed, ending, pairings, .. } = self;
+        let mut replay = Replay { followers, creating, retimed, ending, store, top, splits: Vec::new() };
         // A folder whose remote side was never reached has no pairing that could end.
         let is_paired = top != ROOT || replay.follower().position.inode.is_some();
         let reply = match reply {

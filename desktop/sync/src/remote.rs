@@ -6,7 +6,9 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use client::{Basis, Cluster, FileTransfers, Namespace, Outline, Previous, SharingLoss, StoredFile};
+use client::{
+    Basis, Cluster, FileTransfers, LeavingShares, Namespace, Outline, Previous, SharingLoss, StoredFile,
+};
 use env::File;
 use env::time::{Duration, Instant, now};
 use futures::future::BoxFuture;
@@ -134,28 +136,19 @@ pub trait Remote: Send + Sync + Debug {
         Ok(())
     }
 
-    /// See [`Namespace::check_copyable`]. This default is for a cluster with one user.
-    async fn check_copyable(&self, _namespace: NamespaceId, _path: &Path) -> Result<()> {
-        Ok(())
+    /// See [`Namespace::check_leaving`]. This default is for a cluster with one user.
+    async fn check_leaving(&self, _namespace: NamespaceId, _path: &Path) -> Result<Option<LeavingShares>> {
+        Ok(None)
     }
 
-    /// See [`Namespace::sharing_loss`]. This default is for a cluster with one user.
-    async fn sharing_loss(
-        &self,
-        _target: NamespaceId,
-        _source: NamespaceId,
-        _path: &Path,
-    ) -> Result<SharingLoss> {
-        Ok(SharingLoss::None)
-    }
-
-    /// See [`Namespace::former_ids`]. This default is for a cluster whose moves keep all ids.
-    async fn former_ids(
+    /// See [`Namespace::take_shares`]. This default is for a cluster with one user.
+    async fn take_shares(
         &self,
         _namespace: NamespaceId,
-        _items: &[InodeId],
-    ) -> Result<Vec<(InodeId, InodeId)>> {
-        Ok(Vec::new())
+        _: &LeavingShares,
+        _copy: &Path,
+    ) -> Result<SharingLoss> {
+        Ok(SharingLoss::None)
     }
 
     /// See [`Namespace::list_linked`]. This default is for a cluster with one user.
@@ -176,6 +169,11 @@ pub trait Remote: Send + Sync + Debug {
     /// See [`Namespace::are_vacated`]. This default is for a cluster with one user.
     async fn are_vacated(&self, _namespace: NamespaceId, paths: &[Path]) -> Result<Vec<bool>> {
         Ok(vec![false; paths.len()])
+    }
+
+    /// See [`Cluster::forward_items`]. This default records nothing.
+    async fn forward(&self, _namespace: NamespaceId, _pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
+        Ok(())
     }
 
     /// See [`FileTransfers::store_new`].
@@ -305,21 +303,17 @@ impl Remote for ClusterRemote {
         self.cluster.is_closed_in(outer, folder).await
     }
 
-    async fn check_copyable(&self, namespace: NamespaceId, path: &Path) -> Result<()> {
-        self.namespace(namespace).check_copyable(path).await
+    async fn check_leaving(&self, namespace: NamespaceId, path: &Path) -> Result<Option<LeavingShares>> {
+        self.namespace(namespace).check_leaving(path).await.map(Some)
     }
 
-    async fn sharing_loss(
+    async fn take_shares(
         &self,
-        target: NamespaceId,
-        source: NamespaceId,
-        path: &Path,
+        namespace: NamespaceId,
+        shares: &LeavingShares,
+        copy: &Path,
     ) -> Result<SharingLoss> {
-        self.namespace(target).sharing_loss(&self.namespace(source), path).await
-    }
-
-    async fn former_ids(&self, namespace: NamespaceId, items: &[InodeId]) -> Result<Vec<(InodeId, InodeId)>> {
-        self.namespace(namespace).former_ids(items).await
+        self.namespace(namespace).take_shares(shares, copy).await
     }
 
     async fn list_linked(&self, namespace: NamespaceId) -> Result<LinkedItems> {
@@ -328,6 +322,10 @@ impl Remote for ClusterRemote {
 
     async fn are_vacated(&self, namespace: NamespaceId, paths: &[Path]) -> Result<Vec<bool>> {
         self.namespace(namespace).are_vacated(paths).await
+    }
+
+    async fn forward(&self, namespace: NamespaceId, pairs: Vec<(InodeId, InodeId)>) -> Result<()> {
+        self.cluster.forward_items(namespace, pairs).await
     }
 
     /// It fails soon after the cluster has, since an idle folder must not go on saying that it is synced.

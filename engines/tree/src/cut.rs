@@ -11,7 +11,6 @@ use proto::block::ChunkKind;
 use proto::command::{IndexCommand, LEVEL_GROWTH, LEVEL_REGIONS, Logged, NamespaceCommand, Stamped};
 use proto::documents::SaveStep;
 use proto::growth::SplitCommand;
-use proto::moves::{ArrivalStep, MoveCommand};
 use proto::slot_moves::SlotStep;
 use proto::slots::SlotMap;
 use serde::{Deserialize, Serialize};
@@ -211,12 +210,6 @@ pub fn added_content(logged: &[u8]) -> References {
                 let SaveStep::Checkpoint(checkpoint) = save.step else { continue };
                 checkpoint.snapshot.iter().for_each(|(manifest, _)| found.add(manifest));
                 checkpoint.ops
-            }
-            NamespaceCommand::Move(.., step) => {
-                if let MoveCommand::Receive(ArrivalStep::Page(page)) = *step {
-                    found.merge(crate::namespace::cargo_references(&page.rows).unwrap_or_default());
-                }
-                continue;
             }
             _ => continue,
         };

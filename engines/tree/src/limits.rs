@@ -149,8 +149,6 @@ pub const REVOCATION_PRUNE_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;
 pub const SESSION_PAUSE: Duration = Duration::from_secs(1800);
 /// Minimum retention of journal records, so that a client offline for months can resume from its cursor.
 pub const JOURNAL_AGE: Duration = Duration::from_secs(90 * DAY);
-/// How long a deleted team folder can be restored, whatever its trash keeps. As long as a deleted account.
-pub const TEAM_GRACE_TIME: Duration = Duration::from_secs(30 * DAY);
 /// Number of newest journal records kept regardless of age.
 pub const JOURNAL_KEPT_COUNT: u64 = 100_000;
 /// Records removed at a time.
@@ -280,14 +278,3 @@ pub const REWIND_BORROWED_MS_MAX: u64 = 6 * 60 * 60 * 1000;
 /// Usage to which a layout may not take a disk unforced. From here on, a disk's store takes no data that could go
 /// elsewhere (its `DISK_BACKFILL_FULL_PERCENT`), so a drain might never end.
 pub const LAYOUT_FULL_PERCENT: u64 = 90;
-
-/// Maximum number of rows in one step of a move. Other commands of the partition wait for it.
-pub const MOVE_PAGE_COUNT_MAX: usize = 2_000;
-/// A step of a move ends with the row that reaches this size, which keeps it well below `COMMAND_SIZE_MAX`.
-pub const MOVE_PAGE_SIZE_MAX: usize = MIB;
-/// Maximum number of entries that are leaving a slot at once. Each rename in it looks at all of them.
-pub const DEPARTURE_COUNT_MAX: usize = 64;
-/// When to try again beyond that. A small move takes less.
-pub const DEPARTURE_RETRY_MS: u32 = 100;
-/// The number of earlier ids that an entry remembers, for a device that has missed several of its moves.
-pub const FORMER_ID_COUNT_MAX: usize = 4;

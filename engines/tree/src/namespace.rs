@@ -16,10 +16,8 @@ mod documents;
 mod drive;
 mod fence;
 mod forwards;
-mod gifts;
 mod golden;
 mod holder;
-mod holdings;
 mod imports;
 pub(crate) mod key;
 mod listing;
@@ -41,13 +39,10 @@ mod replication;
 mod retention;
 mod rewind;
 mod row;
-mod seats;
 mod sharing;
 mod stamps;
 mod stored;
 pub(crate) mod table;
-mod team_life;
-mod transit;
 mod tree;
 mod upgrade;
 mod withdrawn;
@@ -63,26 +58,25 @@ pub use comments::{list_comments, list_mentions, reads_quotes_since};
 pub use conflicts::{list_conflicts, open_conflict};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use documents::{
-    StoredDocument, changed_files, document_tail, due_in, has_due_change, list_unsaved, open_document,
+    StoredDocument, changed_files, document_tail, due_in, has_due_change, is_being_edited, list_unsaved,
+    open_document,
 };
 pub use drive::{
-    drive_around, drive_volumes, file_count_below, holder_of, is_closed_at, is_nested_in, link_origins,
-    list_discarded, list_volumes, locate_in_drive,
+    drive_around, file_count_below, holder_of, is_closed_at, is_nested_in, link_origins, list_discarded,
+    list_volumes, locate_in_drive,
 };
 pub use fence::gc_fence;
 pub use forwards::{forward_of, forward_of_folder, is_vacated, trace_folder};
-pub use gifts::{is_unused, list_strays};
 pub use holder::find_file;
-pub use holdings::list_holdings;
-pub use imports::{find_in_team, list_imported};
+pub use imports::list_imported;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
-pub use locks::{HeldLock, has_locks, held_locks, is_being_moved, is_locked_against, list_locks};
+pub use locks::{HeldLock, has_locks, held_locks, is_locked_against, list_locks};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_below};
 pub use moves::TreeRows;
 pub use names::{label_of_namespace, label_of_row};
-pub use notices::{NoticeReader, changed_alarms, folder_notices, has_suspects};
+pub use notices::{NoticeReader, changed_alarms, folder_notices};
 pub use objects::find_bucket;
 pub use objects::{
     ExpiryAction, IdleUpload, KeySweepState, fate, fetch_bucket, has_setting, idle_uploads, inspect_objects,
@@ -104,15 +98,15 @@ pub use people::{
     Erased, Hindsight, Trees, account_scopes, count_audit_events, erased, erasure_steps, fetch_audit_chain,
     has_audit_surplus, is_erased, is_link_paused, list_handouts, session_scope,
 };
-pub use people::{adopted_as, known_folders, unmigrated_apps, waiting_apps};
 pub use people::{
     affiliation, due_digests, fetch_inbox, fetch_rules, list_all_links, list_people, person, search_audit,
     waiting_outboxes,
 };
+pub use people::{known_folders, unmigrated_apps, waiting_apps};
 pub(crate) use protection::DeletePermit;
 pub(crate) use protection::restored::erase_again as erase_person_again;
 pub use protection::{
-    HiddenPage, HistoryContent, MetadataSize, alarms_about, correct_held_people, every_alarm, expired_alarms,
+    HiddenPage, HistoryContent, MetadataSize, alarms_about, correct_held_people, expired_alarms,
     find_obstacles, held_people, history_content, is_home, list_alarms, list_holds, metadata_size,
     partition_rules, releases, scan_hidden,
 };
@@ -128,11 +122,10 @@ pub use retention::{
     overdue, retention,
 };
 pub use rewind::{RewindPlan, count_changes, list_rewinds, plan_rewind, rewind_scope, running_rewinds};
-pub use seats::{drive_seat, find_mount, is_seat, moved_seats};
 pub use sharing::reach::{ReachJudge, ReachPurpose};
-pub use sharing::row::{TeamRow, TrashedRow};
+pub use sharing::row::TrashedRow;
 pub use sharing::survey::{Around, ItemSurvey, survey};
-pub use sharing::teams::{drive_top, find_team, team_of, tied_to};
+pub use sharing::teams::{team_of, tied_to};
 pub use sharing::trashed::trashed;
 pub use sharing::unfolded::Unfolded;
 pub use sharing::veil::{Veil, needs_veil};
@@ -142,11 +135,5 @@ pub use sharing::{
 };
 pub use stamps::stamp_folders;
 pub use stored::list_stored;
-pub use transit::cargo::{CarriedFolder, carried_folders};
-pub use transit::row::{
-    DepartureRow, DepartureStage, MoveKey, find_departure, former_ids, has_arrival, idle_arrivals,
-    list_departures, move_number, unfinished_arrivals,
-};
-pub use transit::walk::{cargo_references, read_cargo};
 pub use tree::{EXPIRY_DEVICE, can_move};
 pub use withdrawn::list_marks;

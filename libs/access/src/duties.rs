@@ -53,8 +53,8 @@ macro_rules! duties {
 duties! {
     Entries("access."), Harmless: ChangeAccess BreakGlass CloseFolder ShareFolder;
     Entries("account. device. group. sign-in."), Harmless: SignIn;
-    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner RenameTeam;
-    Entries("account. namespace."), Follows: HandOverHome;
+    Entries("account."), Harmless: CreateAccount Invite FindSubject ProveAddress PromoteGuest CreateOwner GatherHome
+        RenameTeam;
     Entries("account. group. directory."), Harmless: Provision;
     Entries("account."), Refused: ChangeAccount ErasePerson;
     Entries("alarm. protection."), Skips: ReleaseHidden;
@@ -90,8 +90,6 @@ duties! {
     Entries("rewind."), Harmless: StartRewind;
     Entries("rules."), Harmless: SetRules;
     Entries("slot."), Harmless: ControlSlots;
-    Entries("team."), Harmless: ChangeTeam;
-    Entries("link."), Harmless: AdoptLink ReceiveLink;
     Entries("tenant."), Harmless: CreateTenant;
     Entries("token."), Harmless: CreateToken RevokeToken;
     Authored(""), Harmless: UseLink AppendUpdates SaveDocument;
@@ -105,9 +103,9 @@ duties! {
     Upkeep, Harmless: Heartbeat RegisterDisks FinishSync ConfirmJoin RegisterStore Announce Raft Pin Register
         ListChunks Amend Refer Readmit ShareQuota ReturnQuota FetchQuota Collect Mark ChangePush PinLocal
         LocateChunks AuditCopies PinCopies PinArrived ReportTraffic TransferSlot OpenCheckpoints ChangeMarks
-        ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind
-        NoteKnown NameFolder FindMount FollowMount
-        NoteHandouts KeepOut OfferFolder ChangeInbox Notify ChangeAcme FoundTeam TieShare ClaimName;
+        ChangeMentions FollowProtection ChangeArchive FoundPartition AdvanceSplit Recode RelayHolds PreviewRewind ForwardItems
+        NoteKnown NameFolder
+        NoteHandouts FollowFolder KeepOut OfferFolder ChangeInbox Notify ChangeAcme FoundTeam TieShare;
     Nothing, Harmless: FetchStatus FindNamespace FollowRevocations FetchDigest ListTokens ListCertificates
         Stat ListDir ListVersions PullJournal FetchNamespace ListTrash RenewTickets InspectVersion
         ListNamespaces ListObjects ListUploads ListParts FetchBucket FetchIndexStats LookUp ListLost
@@ -126,13 +124,9 @@ duties! {
         HasMovedAway
         TraceFolder WatchFolder WatchPartition FindGroupsOf ReportSlowdowns ListSlowdowns ListUpkeep
         WriteBackupPart ArchiveChunks RefillPartition MeasurePartitions PruneArchive FetchRules MayPublish FindNamed
-        FetchKnown ListWaitingApps CountChunk ListHoldings
+        FetchKnown ListWaitingApps CountChunk
         ListPeople ControlDirectory ListAllLinks SearchAudit FetchInbox SendWelcome DelegateTask
-        TraceImported FindAlarms FetchTeam DescribeBucket
         ListImported FetchAcme InspectObjects TranslateVersions FetchKeyAlias ConfirmAccess ListRoutes FindLost;
-    Upkeep, Harmless: StartMove AdvanceMove;
-    Relayed, Harmless: CarryRoute;
-    Nothing, Harmless: FetchFormerIds;
     Elsewhere, Harmless: FetchMap AdoptDisk PutChunk GetChunk PutShard GetShard ListShards DeleteShard
         DistrustShard ControlScrub FetchHealing VerifyChunk AskFor PutLocal GetLocal ImportChunk
         RenewEdgeLease ExchangeTickets ContinuePlan ClosePlan FetchChallenge GetEdgeChunk SignChunk PatchChunk

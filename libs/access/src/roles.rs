@@ -57,8 +57,6 @@ pub struct NamespaceFacts<'a> {
     pub above: &'a [NamespaceId],
     /// The current time, for expiring grants.
     pub now: Millis,
-    /// It belongs to a team whose editors may have view links.
-    pub has_editor_links: bool,
 }
 
 /// Whether a role includes a permission. Multiple roles are additive.
@@ -83,12 +81,8 @@ pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_
         };
         owner == who.identity.to_string() || grants.iter().any(is_granted)
     };
-    // A link works only while its creator could still make it.
-    let is_public = who.pass.is_some_and(|pass| pass.recipient.is_none());
-    let is_link_valid = bounds.and_then(|bounds| bounds.opened).is_none_or(|link| {
-        let is_for_editors = facts.has_editor_links && is_public && link.role == AccessRole::Viewer;
-        has(if is_for_editors { Privilege::Edit } else { Privilege::Manage })
-    });
+    // A link works only while its creator can still manage access.
+    let is_link_valid = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Privilege::Manage));
     // Administrators can see sizes but cannot read files.
     let sees_all = matches!(who.identity, Identity::Admin(_)) && privilege == Privilege::See;
     let is_for_one_folder = who.scope().is_app && bounds.is_some_and(|bounds| !bounds.namespaces.is_empty());

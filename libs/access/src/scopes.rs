@@ -18,7 +18,7 @@ const FILES: &[Method] = methods! {
     ListTrash ListRemoved ListDiscarded Purge PullJournal ListOwnChanges ListLocks
     Pin PinLocal Refer FindLookalikes FetchFilter AnnounceChunks ListAnnounced OpenObject ListUploads ListParts
     Search ListPictures FindCopies FetchThumbnail FetchPreview FetchVideo FetchPlaceholders FetchTextGap ListComments ChangeComment
-    ExplainAccess RemoveDevice FetchFormerIds CheckPlaces HasMovedAway WatchFolder WatchFolders ListManifests
+    ExplainAccess RemoveDevice ForwardItems FollowFolder CheckPlaces HasMovedAway WatchFolder WatchFolders ListManifests
     ConfirmAccess WriteSeen
 };
 
@@ -29,14 +29,13 @@ const DRIVE: &[Method] = methods! {
 };
 
 /// Phone apps share files by link.
-const LINKS: &[Method] = methods!(CreateLink ChangeLink FetchTeam);
+const LINKS: &[Method] = methods!(CreateLink ChangeLink);
 
 /// A person's own sign-ins, notices and mistakes.
 const PERSON: &[Method] = methods! {
     BeginSignIn ChangeAccount PrepareCodes ProveAddress ListDevices AddDevice CreateAppPassword FetchScopes ChangePush
     FetchPush ListMentions ChangeMentions ListAlarms MeasureHistory CountChanges ListRewinds PreviewRewind
     StartRewind ControlProtection LookUp ExportFiles ListHandouts FetchInbox ChangeInbox ListWaitingApps AllowApp
-    FindAlarms
 };
 
 /// Setting up a required second factor.

@@ -35,15 +35,7 @@ fn grant(who: &str, role: AccessRole, until: Option<u64>) -> AccessGrant {
 }
 
 fn facts<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> NamespaceFacts<'a> {
-    NamespaceFacts {
-        namespace: HERE,
-        owner,
-        tenant: TenantId::FIRST,
-        grants,
-        above: &[],
-        now: NOW,
-        has_editor_links: false,
-    }
+    NamespaceFacts { namespace: HERE, owner, tenant: TenantId::FIRST, grants, above: &[], now: NOW }
 }
 
 /// A letter per allowed action and a dot per denied one, then a letter per privilege on an unrelated

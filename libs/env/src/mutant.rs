@@ -21,8 +21,6 @@ pub enum Mutant {
     RewindWidens,
     /// A member's grant inside a team folder outlives the membership.
     InnerGrantOutlivesTeam,
-    /// The shared folders in a gift keep their owner.
-    GiftLeavesNested,
     /// A disk acknowledges a shard without a sync.
     SkippedSync,
     /// A chunk is acknowledged with only `k` durable shards.
@@ -87,12 +85,6 @@ pub enum Mutant {
     ConflictByNamespace,
     /// A cross-namespace move removes the source before the copy exists.
     MoveRemovesFirst,
-    /// The target's readers see the rows of a move before it has landed.
-    MoveShowsPartial,
-    /// What is being moved can still be changed.
-    MoveUnlocked,
-    /// A move to another owner leaves the pins behind.
-    MoveDropsPins,
     /// An upload-only link can also read.
     UploaderReads,
     /// Compaction drops a tombstone while the deleted record still exists.
@@ -248,7 +240,7 @@ macro_rules! names {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 114] = [
+    pub const ALL: [Mutant; 110] = [
         Mutant::RouteUnlisted,
         Mutant::UnshareOneRoute,
         Mutant::HistoryFromZero,
@@ -257,7 +249,6 @@ impl Mutant {
         Mutant::CopyOpens,
         Mutant::RewindWidens,
         Mutant::InnerGrantOutlivesTeam,
-        Mutant::GiftLeavesNested,
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -290,9 +281,6 @@ impl Mutant {
         Mutant::MountAsRight,
         Mutant::ConflictByNamespace,
         Mutant::MoveRemovesFirst,
-        Mutant::MoveShowsPartial,
-        Mutant::MoveUnlocked,
-        Mutant::MoveDropsPins,
         Mutant::UploaderReads,
         Mutant::DroppedNote,
         Mutant::RegionBlindVoters,
@@ -374,7 +362,6 @@ impl Mutant {
         Mutant::CopyOpens => "copy-opens",
         Mutant::RewindWidens => "rewind-widens",
         Mutant::InnerGrantOutlivesTeam => "inner-grant-outlives-team",
-        Mutant::GiftLeavesNested => "gift-leaves-nested",
         Mutant::SkippedSync => "skipped-sync",
         Mutant::AckAtK => "ack-at-k",
         Mutant::LostException => "lost-exception",
@@ -407,9 +394,6 @@ impl Mutant {
         Mutant::MountAsRight => "mount-as-right",
         Mutant::ConflictByNamespace => "conflict-by-namespace",
         Mutant::MoveRemovesFirst => "move-removes-first",
-        Mutant::MoveShowsPartial => "move-shows-partial",
-        Mutant::MoveUnlocked => "move-unlocked",
-        Mutant::MoveDropsPins => "move-drops-pins",
         Mutant::UploaderReads => "uploader-reads",
         Mutant::DroppedNote => "dropped-note",
         Mutant::RegionBlindVoters => "region-blind-voters",

@@ -365,9 +365,11 @@ calls! {
     CreateAppPassword = 422, META => scopes::CreateAppPassword => accounts::DeviceCreated;
     PromoteGuest = 423, META => scopes::PromoteGuest => ();
     FetchScopes = 424, META => scopes::FetchScopes => scopes::AccountScopes;
+    ForwardItems = 426, META => forwards::ForwardItems => ();
     FetchForwards = 427, META => forwards::FetchForwards => Vec<(types::InodeId, types::InodeId)>;
     NoteHandouts = 428, META => handouts::NoteHandouts => ();
     ListHandouts = 429, META => handouts::ListHandouts => Vec<handouts::NotedHandout>;
+    FollowFolder = 430, META => forwards::FollowFolder => Option<types::Login>;
     CheckPlaces = 431, META => forwards::CheckPlaces => Vec<bool>;
     TraceFolder = 432, META => forwards::TraceFolder => (Option<types::NamespaceId>, Vec<types::InodeId>);
     KeepOut = 433, META => forwards::KeepOut => ();
@@ -397,7 +399,7 @@ calls! {
     ControlDirectory = 468, META => roster::ControlDirectory => roster::DirectoryStatus;
     CreateOwner = 469, META => roster::CreateOwner => Option<types::NamespaceId>;
     CreateServiceKey = 470, META => roster::CreateServiceKey => accounts::KeyCreated;
-    HandOverHome = 471, META => crate::gifts::HandOverHome => Option<types::NamespaceId>;
+    GatherHome = 471, META => roster::GatherHome => Option<types::NamespaceId>;
     GiveFolder = 472, META => roster::GiveFolder => ();
     ListAllLinks = 473, META => roster::ListAllLinks => Vec<links::LinkDetails>;
     SearchAudit = 474, META => audit::SearchAudit => audit::AuditMatches;
@@ -415,7 +417,6 @@ calls! {
     TranslateVersions = 494, META => imported_objects::TranslateVersions => imported_objects::Translations;
     SetKeyAlias = 495, META => imported_objects::SetKeyAlias => Option<(types::Login, types::DeviceId)>;
     FetchKeyAlias = 496, META => imported_objects::FetchKeyAlias => Option<bytes::Bytes>;
-    TraceImported = 497, META => import::TraceImported => Vec<import::ImportTrace>;
 
     FetchAcme = 500, META => acme::FetchAcme => Vec<acme::AcmeState>;
     ChangeAcme = 501, META => acme::ChangeAcme => ();
@@ -442,22 +443,6 @@ calls! {
     ListWaitingApps = 557, META => crate::known::ListWaitingApps => Vec<crate::known::WaitingApp>;
     AllowApp = 558, META => crate::known::AllowApp => ();
     FindLost = 560, META => crate::homes::FindLost => Vec<types::NamespaceId>;
-
-    ListHoldings = 590, META => crate::gifts::ListHoldings => Vec<crate::gifts::HeldVolume>;
-    FindMount = 591, META => crate::gifts::FindMount => Option<(types::InodeId, crate::gifts::MountPlace)>;
-    FollowMount = 592, META => crate::gifts::FollowMount => ();
-    StartMove = 594, META => crate::moves::StartMove => ();
-    AdvanceMove = 595, META => crate::moves::AdvanceMove => crate::moves::MoveProgress;
-    CarryRoute = 596, META => crate::moves::CarryRoute => types::NamespaceId;
-    FetchFormerIds = 597, META => crate::moves::FetchFormerIds => Vec<(types::InodeId, types::InodeId)>;
-
-    FindAlarms = 600, META => protection::FindAlarms => Vec<protection::FoundAlarm>;
-    FetchTeam = 601, META => crate::teams::FetchTeam => Option<crate::teams::TeamStatus>;
-    ChangeTeam = 602, META => crate::teams::ChangeTeam => ();
-    ClaimName = 603, META => crate::teams::ClaimName => ();
-    DescribeBucket = 604, META => crate::teams::DescribeBucket => buckets::BucketInfo;
-    AdoptLink = 605, META => crate::teams::AdoptLink => types::DeviceId;
-    ReceiveLink = 606, META => crate::teams::ReceiveLink => types::DeviceId;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -479,10 +479,6 @@ pub enum NamespaceCommand {
     AsAccessor(crate::sharing::Accessor, Box<NamespaceCommand>),
     /// Drops some of the oldest audit events up to this time: an archive has them, or the disk is full of them. Level 17.
     TrimAudit(Millis),
-    /// Changes a whole drive. Level 17.
-    Drive(crate::gifts::DriveChange),
-    /// Changes this namespace's arrival or departure with this number. Level 17.
-    Move(NamespaceId, u64, Box<crate::moves::MoveCommand>),
 }
 
 impl Command for RootCommand {
@@ -566,7 +562,7 @@ impl Command for NamespaceCommand {
             Self::Mentions(ChangeMentions { change: MentionChange::Answer(_), .. }) => LEVEL_KEEP,
             Self::Append(_) | Self::SaveDocument(_) | Self::Comment(_) | Self::Mentions(_) => LEVEL_DOCUMENTS,
             Self::Split(_) => LEVEL_GROWTH,
-            Self::AsAccessor(..) | Self::TrimAudit(_) | Self::Drive(_) | Self::Move(..) => LEVEL_NEWEST,
+            Self::AsAccessor(..) | Self::TrimAudit(_) => LEVEL_NEWEST,
         }
     }
 }

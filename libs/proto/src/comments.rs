@@ -3,10 +3,10 @@
 
 use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
-use types::{InodeId, Login, Millis, NamespaceId, Result};
+use types::{ChunkId, InodeId, Login, Millis, NamespaceId, Result};
 
 use crate::files::{FileAccess, FindFile};
-use crate::seal::Mac;
+use crate::seal::{ClusterSecret, Mac, check};
 
 /// A comment. `T` is its [`CommentBody`], sealed while it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,9 +37,28 @@ impl<T> Comment<T> {
     }
 }
 
-/// What let a client bring a comment to a copy. It is only in logs from before level 17.
+/// Proof that a file with a certain content has a comment. It lets a copy adopt the comment with its author and times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CommentProof(#[serde(with = "serde_bytes")] pub(crate) Mac);
+pub struct CommentProof(#[serde(with = "serde_bytes")] Mac);
+
+impl CommentProof {
+    /// Vouches for a comment.
+    pub fn new(secret: &ClusterSecret, content: ChunkId, comment: &Comment<CommentBody>) -> Self {
+        Self(secret.mac(&[b"comment", &crate::encode_plain(&(content, comment))]))
+    }
+
+    /// `Denied` unless it was made for this content and this comment.
+    pub fn check(
+        self,
+        secret: &ClusterSecret,
+        content: ChunkId,
+        comment: &Comment<CommentBody>,
+    ) -> Result<()> {
+        check(Self::new(secret, content, comment).0, self.0, || {
+            "this comment is about another file".to_owned()
+        })
+    }
+}
 
 /// What a comment says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,7 +92,9 @@ pub struct CommentList {
     /// The file, and what the caller may do.
     pub access: FileAccess,
     /// Oldest first.
-    pub comments: Vec<Comment<CommentBody>>,
+    pub comments: Vec<(Comment<CommentBody>, CommentProof)>,
+    /// The file lacks edits that its live document has stored.
+    pub is_being_edited: bool,
 }
 
 /// Adds, changes or removes a comment.
@@ -98,7 +119,7 @@ pub enum CommentChange<T> {
     Resolve(bool),
     /// Removes it, and the thread that it starts. For its author and for managers.
     Remove,
-    /// Adds it as it was on the original of this file. Only in logs from before level 17.
+    /// Adds it as it was on the original of this file.
     Adopt(Box<Comment<T>>, CommentProof),
 }
 

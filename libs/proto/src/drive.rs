@@ -60,8 +60,6 @@ pub struct VolumePage {
     pub top: VolumeStats,
     /// In the order of their inodes.
     pub mounts: Vec<DriveMount>,
-    /// The namespace is a folder that has become the caller's drive.
-    pub is_own_drive: bool,
     /// Continuation cursor; `None` on the last page.
     pub next: Option<InodeId>,
 }
@@ -81,8 +79,6 @@ pub struct DriveMount {
     pub volume: Option<VolumeStats>,
     /// The target is nested here, and inherits no access.
     pub is_closed: bool,
-    /// The target is a drive that follows this mount to the trash, or has been.
-    pub is_seat: bool,
 }
 
 /// One namespace of a drive.

@@ -55,7 +55,7 @@ pub struct Entry {
     pub target: String,
     /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// [`Entry::HAS_MOVED`], and, except in the journal, [`Entry::IS_CLOSED`].
+    /// What it is to the caller, such as [`Entry::IS_CLOSED`]. Always 0 in the journal.
     pub flags: u32,
 }
 
@@ -127,8 +127,6 @@ impl Attributes {
 impl Entry {
     /// The flag of a shared folder at its own place that the caller cannot open.
     pub const IS_CLOSED: u32 = 1;
-    /// The flag of an entry that a move has given a new id.
-    pub const HAS_MOVED: u32 = 2;
 
     /// Whether this is a folder that is closed to the caller.
     pub fn is_closed(&self) -> bool {

@@ -15,8 +15,6 @@ pub struct ExportFiles(pub ListManifests);
 pub struct ExportPage {
     /// File by file, each with its newest version first.
     pub versions: Vec<ExportedVersion>,
-    /// The symbolic links among those files: each one's path below the top of the listing, and its target.
-    pub symlinks: Vec<(Path, String)>,
     /// Continuation cursor; `None` at the end.
     pub next: Option<ManifestPlace>,
 }

@@ -9,7 +9,6 @@ mod growth;
 mod holds;
 mod import;
 mod locks;
-mod moves;
 mod objects;
 mod organisation;
 mod people;

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 use types::{
-    ChunkId, Error, Identity, InodeId, Login, Millis, NamespaceId, Path, Principal, Result, Slot, VersionId,
+    ChunkId, Error, Identity, InodeId, Login, Millis, NamespaceId, Path, Principal, Result, VersionId,
 };
 
 use crate::links::CreateLink;
@@ -77,7 +77,7 @@ pub struct NoteChange {
 pub struct ImportPermit {
     /// Whose files it covers.
     pub owner: Login,
-    /// Its home, its team folder or one of its buckets, whose slot has all that the permit covers.
+    /// Its home or one of its buckets, whose slot has all that the permit covers.
     pub home: NamespaceId,
     /// Not valid after this time.
     pub expires: Millis,
@@ -110,7 +110,7 @@ impl ClusterSecret {
     }
 }
 
-/// Asks for a permit, with the name of the source for the audit log, and a bucket or a team folder in place of the home. For administrators' certificates.
+/// Asks for a permit, with the name of the source for the audit log, and a bucket in place of the home. For administrators' certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BeginImport(pub Login, pub String, pub Option<NamespaceId>);
 
@@ -161,21 +161,6 @@ pub struct Whereabouts {
     pub is_empty: bool,
 }
 
-/// Asks where some items of a slot are now, at most `BATCH_OP_COUNT_MAX`. For administrators' certificates.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TraceImported(pub Slot, pub Vec<InodeId>);
-
-/// What [`TraceImported`] answers for each item.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ImportTrace {
-    /// It is in no team folder.
-    Elsewhere,
-    /// A move has given it this id.
-    Forwarded(InodeId),
-    /// It lies in this team folder, or is that folder: then it lists itself, at the root.
-    InTeam(NamespaceId, Whereabouts),
-}
-
 /// Changes what a permit covers. The answer has a result for each operation of a write, and is otherwise empty.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Import(pub ImportPermit, pub ImportStep);
@@ -200,9 +185,6 @@ pub enum ImportStep {
     Password(String, NoteChange),
     /// Changes the settings of a bucket that an import has made.
     Settings(Vec<BucketChange>),
-    /// Like `Password`, and sets an authenticator's secret with it, unless one was set up here. The note's history is the stamp
-    /// of the secret.
-    PasswordAndCodes(String, Vec<u8>, NoteChange),
 }
 
 #[cfg(test)]

@@ -198,8 +198,6 @@ pub struct LinkDetails {
     pub is_lapsed: bool,
     /// It does not work until its creator resumes it, because the device that made it was removed.
     pub is_paused: bool,
-    /// It leads into a team folder, and waits for a manager to adopt it, because its creator has left or cannot sign in.
-    pub is_orphaned: bool,
     /// The rule of its creator's organisation that keeps it from working.
     pub stopped_by: Option<LinkRule>,
     /// Its own end, or the earlier one that a rule gives it.
@@ -254,7 +252,6 @@ impl LinkDetails {
     pub fn works(&self, now: Millis) -> bool {
         !self.is_lapsed
             && !self.is_paused
-            && !self.is_orphaned
             && self.stopped_by.is_none()
             && self.until.is_none_or(|end| now <= end)
     }
@@ -323,26 +320,19 @@ pub struct TenureQuestion {
     pub created: Millis,
     /// For a file's share, its recipient. The answer is `None` if the share has ended with their membership of a team.
     pub recipient: Option<Login>,
-    /// It is about a public link with the target's role. A team can let its editors have one that only shows.
-    pub is_for_link: bool,
 }
 
 impl TenureQuestion {
     /// The question about a person alone.
     pub fn of(manager: Login, target: LinkTarget) -> Self {
-        Self { manager, target, created: Millis(0), recipient: None, is_for_link: false }
-    }
-
-    /// The question about a link that they are about to have.
-    pub fn of_link(manager: Login, target: LinkTarget, terms: &LinkTerms) -> Self {
-        Self { is_for_link: terms.recipient.is_none(), ..Self::of(manager, target) }
+        Self { manager, target, created: Millis(0), recipient: None }
     }
 }
 
 impl From<&LinkDetails> for TenureQuestion {
     fn from(link: &LinkDetails) -> Self {
         let (created, recipient) = (link.info.created, link.terms.recipient.clone());
-        Self { created, recipient, ..Self::of_link(link.by.clone(), link.info.target(), &link.terms) }
+        Self { manager: link.by.clone(), target: link.info.target(), created, recipient }
     }
 }
 

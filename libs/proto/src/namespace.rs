@@ -202,6 +202,12 @@ pub enum Op {
         /// Attributes of the new folder.
         attributes: Attributes,
     },
+    /// Says that the author has brought an entry from another owner, so that others do not read its earlier versions.
+    /// That is not journaled. Level 17.
+    Arrive {
+        /// The file or folder.
+        path: Path,
+    },
     /// Keeps an edit that lost under its file. The same content of the same authors is kept once. Level 17.
     RecordConflict {
         /// The file's path.
@@ -233,7 +239,7 @@ impl Op {
             Self::Share { .. } => LEVEL_SHARING,
             Self::MoveFrom { .. } => LEVEL_DRIVES,
             Self::Lock { .. } | Self::PresentTokens(_) | Self::PatchAttributes { .. } => LEVEL_LOCKS,
-            Self::MkdirClosed { .. } => LEVEL_NEWEST,
+            Self::MkdirClosed { .. } | Self::Arrive { .. } => LEVEL_NEWEST,
             Self::RecordConflict { .. } | Self::ResolveConflict { .. } => LEVEL_NEWEST,
             _ => FeatureLevel::FIRST,
         }

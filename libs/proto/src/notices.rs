@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use types::{DeviceId, InodeId, Seq};
 
 use crate::locks::FileLock;
-use crate::protection::{Alarm, AlarmStanding};
+use crate::protection::Alarm;
 use crate::streaming::{FollowJournal, JournalNews};
 
 /// A [`FollowJournal`] that also stops waiting when the folder's notices change.
@@ -57,7 +57,7 @@ pub struct NoticeUpdate {
 pub struct FolderNotices {
     /// The locks in the folder, without those in its shared subfolders. A lock above it counts as the folder's own.
     pub locks: Vec<LockNotice>,
-    /// The open alarms that the caller is told of.
+    /// The open alarms, for the folder's owner.
     pub alarms: Vec<AlarmNotice>,
 }
 
@@ -83,8 +83,6 @@ pub struct AlarmNotice {
     pub device_name: Option<String>,
     /// The caller is that device.
     pub is_about_caller: bool,
-    /// Why the caller is told.
-    pub standing: AlarmStanding,
 }
 
 impl WatchFolder {
@@ -115,7 +113,7 @@ impl LockNotice {
 
 impl AlarmNotice {
     /// The notice for a caller with this device, as yet without a name.
-    pub fn new(alarm: Alarm, standing: AlarmStanding, caller: Option<DeviceId>) -> Self {
-        Self { is_about_caller: caller == Some(alarm.device), device_name: None, alarm, standing }
+    pub fn new(alarm: Alarm, caller: Option<DeviceId>) -> Self {
+        Self { is_about_caller: caller == Some(alarm.device), device_name: None, alarm }
     }
 }

@@ -205,41 +205,6 @@ pub struct Alarm {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListAlarms(pub NamespaceId);
 
-/// Lists a partition's open alarms that the caller is told of.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FindAlarms {
-    /// A tree partition.
-    pub partition: PartitionId,
-    /// Only those about this device. An administrator then gets everybody's, and otherwise the teams'.
-    pub device: Option<DeviceId>,
-}
-
-/// Why somebody is told of an alarm.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum AlarmStanding {
-    /// They use the team folder, so their devices hold the changes back.
-    Member,
-    /// The device is theirs.
-    Author,
-    /// They decide on it: as the owner, a manager of the team, or an administrator.
-    Steward,
-}
-
-/// An alarm, with what the caller can do about it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FoundAlarm {
-    /// Its example is empty if that may be a name which the caller must not know.
-    pub alarm: Alarm,
-    /// Why they are told.
-    pub standing: AlarmStanding,
-    /// What the folder is called; empty for a home.
-    pub name: String,
-    /// The outermost folders of its drive that they can rewind.
-    pub folders: Vec<NamespaceId>,
-    /// The device has also changed a folder that they cannot.
-    pub is_partial: bool,
-}
-
 /// Dismisses one of the alarms that [`ListAlarms`] shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DismissAlarm {

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use types::{
-    DeviceId, Error, GroupName, Login, Millis, NamespaceId, PartitionId, Principal, Result, Slot, TenantId,
+    DeviceId, GroupName, Login, Millis, NamespaceId, PartitionId, Principal, Result, Slot, TenantId,
 };
 
 use crate::accounts::{AccountInfo, CreateDevice, login_slot};
@@ -177,17 +177,6 @@ impl PersonRecord {
     /// its people need a cluster that has a provider. A pending account may have been linked by its inviter.
     pub fn belongs_to_provider(&self, has_provider: bool) -> bool {
         !self.is_pending && (self.is_linked || (has_provider && self.profile.is_from(DirectoryFeed::Scim)))
-    }
-
-    /// Refuses a team's account, for what is done only to people and services.
-    pub fn refuse_if_team(&self) -> Result<()> {
-        if self.profile.kind != AccountKind::Team {
-            return Ok(());
-        }
-        Err(Error::invalid(format!(
-            "{} stands for the team folder {}: use `cloudsync admin team` with list, set, rename, archive, delete or restore",
-            self.info.login, self.info.name
-        )))
     }
 
     /// Whether they have this name now.
@@ -412,8 +401,13 @@ pub struct CreateServiceKey {
     pub is_token: bool,
 }
 
-/// Gives a namespace, with the shared folders in it and in its trash, to a team, or as a leaver's to a person, in whose
-/// home it then appears. Administrators only.
+/// Moves all files of somebody who can no longer sign in into one shared folder of their home, and returns that, unless there
+/// are none. The second login is their successor, for the audit log. Administrators only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GatherHome(pub Login, pub Login);
+
+/// Gives a namespace, with its owner's shared folders inside it, to an account, in whose home it then appears.
+/// Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GiveFolder(pub NamespaceId, pub Login);
 

@@ -1,10 +1,9 @@
 //! What a tree partition is told about people, so that it can judge what they reach (I-READERS). Level 17.
 
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Principal};
+use types::{InodeId, Login, Millis, NamespaceId, Principal};
 
 use crate::routes::RouteItem;
-use crate::teams::ReceiveLink;
 
 /// Somebody whose access is judged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,10 +55,6 @@ pub enum SharingChange {
     OpenHistory(NamespaceId, Vec<Principal>),
     /// Names a shared folder.
     Name(NameFolder),
-    /// Stores an adopted link.
-    ReceiveLink(Box<ReceiveLink>),
-    /// Removes the first link, and lets its address lead to the second, which is somebody else's now.
-    PassLink(DeviceId, DeviceId, Login),
 }
 
 impl SharingChange {
@@ -70,8 +65,6 @@ impl SharingChange {
             | Self::OpenHistory(folder, _)
             | Self::Name(NameFolder(folder, _)) => folder.slot(),
             Self::Tie { item, .. } => item.slot(),
-            Self::ReceiveLink(link) => crate::accounts::login_slot(&link.heir),
-            Self::PassLink(link, ..) => link.slot(),
         }
     }
 }

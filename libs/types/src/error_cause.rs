@@ -35,8 +35,6 @@ causes! {
     /// A signed-in person does not reach a shared folder: they were removed from it, or it is closed to them or deleted.
     /// No other error means that.
     AccessEnded = 106,
-    /// The write has started a move that has yet to end. Repeating it with the same id waits again.
-    MoveIsRunning = 110,
 }
 
 impl ErrorCause {

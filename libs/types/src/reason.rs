@@ -61,8 +61,6 @@ reasons! {
     copied_without_closed(path);
     move_interrupted();
     moved_without_shares();
-    being_moved(path);
-    stays_with_owner(path);
     // History
     before_history();
     in_future();
@@ -134,7 +132,6 @@ reasons! {
     account_held();
     team_lacks_member();
     team_partly_renamed();
-    team_archived();
     bad_lines(lines);
     list_too_long(most);
     mass_removal();

@@ -5,7 +5,7 @@ use base64::Engine;
 use super::scramble::is_scrambled;
 use super::*;
 
-const KEY: (DeviceId, NamespaceId) = (DeviceId(1), NamespaceId(1));
+const KEY: (DeviceId, Slot) = (DeviceId(1), Slot::new(0).unwrap());
 
 fn noise(seed: usize, size: usize) -> Vec<u8> {
     let mut bytes = vec![0; size];
@@ -59,21 +59,6 @@ fn an_attack_that_follows_busy_work_is_noticed_within_160_files() {
         let (noticed, _) = run(1, |n| vec![write(format!("{n}.txt"), head(n), true)]).unwrap();
         assert!((start..start + 160).contains(&noticed), "from {start}, at {noticed}");
     }
-}
-
-#[test]
-fn one_file_in_another_drive_is_checked_once_its_device_has_caused_an_alarm() {
-    let (mut bursts, scramble) =
-        (Bursts::default(), |n: usize| write(format!("{n}.txt"), noise(n, 200), true));
-    let [before, after] = [2, 3].map(|top| (KEY.0, NamespaceId(top)));
-    assert_eq!(bursts.note(before, Millis(10), [scramble(0)]), None);
-    assert!(bursts.note(KEY, Millis(20), (0..60).map(scramble)).is_some());
-    assert!(bursts.recheck(KEY.0, Millis(20)).is_empty(), "no alarm was raised yet");
-    bursts.settle(KEY);
-    let due = bursts.recheck(KEY.0, Millis(20));
-    assert_eq!(Vec::from_iter(due.iter().map(|(top, found)| (*top, found.since))), [(before.1, Millis(9))]);
-    assert_eq!(bursts.note(after, Millis(30), [scramble(0)]).map(|found| found.since), Some(Millis(29)));
-    assert_eq!(bursts.note((DeviceId(2), after.1), Millis(30), [scramble(0)]), None);
 }
 
 #[test]

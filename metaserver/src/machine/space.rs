@@ -5,7 +5,6 @@
 
 use proto::command::{Command, IndexCommand, Logged, NamespaceCommand, RootCommand, Stamped};
 use proto::comments::CommentChange;
-use proto::moves::{ArrivalStep, MoveCommand};
 use proto::namespace::Op;
 use proto::objects::ObjectOp;
 use proto::people::PeopleChange;
@@ -45,10 +44,6 @@ impl SpaceUse for NamespaceCommand {
             | Self::AsAccessor(_, command)
             | Self::Audited(_, command)
             | Self::Import(.., command) => command.adds_data(),
-            Self::Move(.., command) => matches!(
-                **command,
-                MoveCommand::Receive(ArrivalStep::Claim(_) | ArrivalStep::Page(_)) | MoveCommand::Begin(_)
-            ),
             Self::Comment(command) => !matches!(command.change, CommentChange::Remove),
             Self::People(command) => matches!(
                 command.change,
@@ -71,7 +66,6 @@ impl SpaceUse for NamespaceCommand {
             | Self::Split(_) => true,
             Self::SetOwner { .. }
             | Self::GiveFolder(..)
-            | Self::Drive(_)
             | Self::Delete { .. }
             | Self::ChangeBucket { .. }
             | Self::Retention(_)

@@ -126,8 +126,7 @@ impl Audience {
 
     fn allows(&self, login: &Login, grant: &AccessGrant, privilege: Privilege, now: Millis) -> bool {
         let (namespace, tenant, grants) = (self.folder, self.tenant, std::slice::from_ref(grant));
-        let facts =
-            NamespaceFacts { namespace, owner: "", tenant, grants, above: &[], now, has_editor_links: false };
+        let facts = NamespaceFacts { namespace, owner: "", tenant, grants, above: &[], now };
         authorize(&Identity::User(login.to_string()), Action::UseNamespace(privilege, facts)).is_ok()
     }
 }

@@ -154,10 +154,6 @@ impl Accounts {
     ) -> Result<AccountChanged> {
         let ChangeAccount { login, change } = request;
         authorize(caller.who(), Action::ActForAccount(&login))?;
-        // Earlier releases could disable or delete a team's account.
-        if !matches!(change, AccountChange::SetQuota(_) | AccountChange::Enable) {
-            self.person(&login).await?.refuse_if_team()?;
-        }
         if change == AccountChange::Link {
             return self.sign_ins.link_account(caller, login).await;
         }

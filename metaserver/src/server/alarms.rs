@@ -1,6 +1,4 @@
-//! Raises an alarm when a device encrypts or deletes files in bulk, and tells those who can stop it.
-
-pub(super) mod told;
+//! Raises an alarm when a device encrypts or deletes files in bulk, and shows it to their owner.
 
 use std::sync::{Arc, Mutex};
 
@@ -14,7 +12,7 @@ use proto::protection::{Alarm, AlarmChange, AlarmKind, DismissAlarm, ListAlarms}
 use raft::State;
 use tracing::{debug, warn};
 use tree::namespace::{self, Head};
-use types::{DeviceId, Error, Identity, Millis, NamespaceId, Path, Result, Scope, TenantId, VersionId};
+use types::{DeviceId, Error, Identity, Millis, NamespaceId, Path, Result, Scope, VersionId};
 
 use super::audit::{actor, author};
 use super::core::Metaserver;
@@ -24,6 +22,7 @@ use super::push::Notifier;
 use crate::bursts::scramble::is_scrambled;
 use crate::bursts::{Act, Bursts, Check, Effect, Sample, Suspicion};
 use crate::limits::SAMPLE_SIZE;
+use proto::shares::{AccessRole, ListAccess};
 use std::collections::BTreeSet;
 use types::Principal;
 
@@ -64,23 +63,12 @@ impl Alarms {
             (act, Effect { is_rewrite: done.version > Some(VersionId(1)), file_count })
         };
         let acts = Vec::from_iter(done.map(with_effect));
-        if acts.is_empty() {
-            return;
-        }
-        let group = self.server.group(self.server.partition_of(namespace));
-        let Ok(top) = group.and_then(|group| group.read(|state| namespace::drive_top(state, namespace)))
-        else {
-            return;
-        };
-        let found = self.bursts.lock().expect("lock poisoned").note((device, top), time, acts);
+        let found = self.bursts.lock().expect("lock poisoned").note((device, namespace.slot()), time, acts);
         if let Some(suspicion) = found {
-            let (alarms, author, mut due) = (self.clone(), author(caller), vec![(top, suspicion)]);
+            let (alarms, author) = (self.clone(), author(caller));
             env::task::spawn(async move {
-                while let Some((top, suspicion)) = due.pop() {
-                    if let Err(e) = Box::pin(alarms.examine(top, (device, author.clone()), suspicion)).await {
-                        debug!(%top, %device, "no alarm was raised: {e}");
-                    }
-                    due.extend(alarms.bursts.lock().expect("lock poisoned").recheck(device, time));
+                if let Err(e) = alarms.examine(namespace, (device, author), suspicion).await {
+                    debug!(%namespace, %device, "no alarm was raised: {e}");
                 }
             });
         }
@@ -108,9 +96,13 @@ impl Alarms {
             namespace::stat(state, id, &Path::root())?;
             let drive = namespace::drive_around(state, id)?;
             let files = drive.iter().map(|id| Ok(namespace::fetch_namespace(state, *id)?.totals.files));
-            Ok((files.sum::<Result<u64>>()?, namespace::head(state, id)?))
+            Ok((
+                drive.last().copied().unwrap_or(id),
+                files.sum::<Result<u64>>()?,
+                namespace::head(state, id)?,
+            ))
         };
-        let (left, Head { owner, tenant, .. }) =
+        let (namespace, left, Head { owner, tenant, .. }) =
             self.server.read(&self.server.group(partition)?, read).await?;
         let kind = match check {
             Check::Deletion if count >= left => AlarmKind::Deletion,
@@ -121,7 +113,7 @@ impl Alarms {
         };
         let raised = self.server.env.clock.agreed();
         let alarm =
-            Alarm { namespace: id, device, author, kind, since, raised, count, example, is_dismissed: false };
+            Alarm { namespace, device, author, kind, since, raised, count, example, is_dismissed: false };
         let (slot, actor) =
             (id.slot(), Actor { who: Identity::Node(self.server.node).to_string(), from: None });
         let change = PeopleChange::ChangeAlarm {
@@ -131,23 +123,29 @@ impl Alarms {
         };
         let done = self.server.change_people(partition, actor, change).await;
         if !done.as_ref().is_err_and(Error::is_transient) {
-            self.bursts.lock().expect("lock poisoned").settle((device, id));
+            self.bursts.lock().expect("lock poisoned").settle((device, slot));
         }
         done?;
         warn!(owner, %device, author = alarm.author, ?kind, count, "a device is destroying files: see `cloudsync alarm list`");
-        let mut to = people::managers_of(&self.server, id, &owner).await?;
-        to.extend([&owner, &alarm.author].into_iter().filter_map(|who| Principal::parse(who).ok()));
-        self.mail(tenant, to.clone(), &alarm).await;
-        let logins = people::expand_groups(&self.server, tenant, to).await?;
-        self.notifier.announce_alarm(logins, &alarm).await
+        let pushed = self.notifier.announce_alarm(&owner, &alarm).await;
+        self.mail(&owner, &alarm).await.and(pushed)
     }
 
-    async fn mail(&self, tenant: TenantId, to: BTreeSet<Principal>, alarm: &Alarm) {
-        let postman = &self.postman;
+    /// Mails the owner, or a team's managers.
+    async fn mail(&self, owner: &str, alarm: &Alarm) -> Result<()> {
+        let (server, postman) = (&*self.server, &self.postman);
         if !postman.is_configured() {
-            return;
+            return Ok(());
         }
-        let name = people::name_of(&self.server, &alarm.author).await;
+        let mut to = BTreeSet::from_iter(Principal::parse(owner));
+        if let Some(namespace) = people::team_of(server, owner).await?.and_then(|team| team.profile.folder) {
+            let grants = server.ask_slot(namespace.slot(), &ListAccess { namespace }).await?.grants;
+            to.extend(
+                grants.into_iter().filter(|grant| grant.role == AccessRole::Manager).map(|grant| grant.who),
+            );
+        }
+        let (tenant, name) =
+            (server.newest_head(alarm.namespace).await?.tenant, people::name_of(server, &alarm.author).await);
         let sentence = format!("A device of {name} has overwritten or deleted {} files at once", alarm.count);
         let message = "If that was not meant, you can undo it.".to_owned();
         postman.announce(Announcement {
@@ -159,6 +157,7 @@ impl Alarms {
             message,
             is_urgent: true,
         });
+        Ok(())
     }
 
     /// Whether three quarters are. A chunk that cannot be read counts as harmless.

@@ -29,7 +29,6 @@ use super::cluster::Membership;
 use super::comments::Comments;
 use super::copies::RegionCopies;
 use super::core::{CoreConfig, Metaserver};
-use super::departures::Departures;
 use super::detector::FailureDetector;
 use super::digest::Digests;
 use super::documents::Documents;
@@ -62,7 +61,6 @@ use super::retention::Pruner;
 use super::revocations::{Announcer, Revoker};
 use super::rewinds::Rewinder;
 use super::roster::Provisioning;
-use super::seats::Seats;
 use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
@@ -152,15 +150,13 @@ impl Services {
         spawn(people.webhooks.clone().deliver_hooks());
         spawn(people.notifier.clone().run_notifications());
         spawn(data.traffic.clone().run());
-        spawn(migrate(base.server.clone(), people.teams.clone()));
+        spawn(migrate(base.server.clone()));
         spawn(space.protector.clone().keep_rules());
         spawn(space.archive.clone().run());
         spawn(data.rewinder.clone().run());
-        spawn(data.departures.clone().run());
         spawn(space.grower.clone().run());
         spawn(base.audit_log.clone().run());
         spawn(keep_held_people(base.server.clone()));
-        spawn(data.seats.clone().run());
         if let Some(outbox) = &people.postman.outbox {
             spawn(outbox.clone().run());
             spawn(people.postman.clone().send_digests());
@@ -280,8 +276,6 @@ pub(super) struct Data {
     pub replicator: Arc<Replicator>,
     pub alarms: Arc<Alarms>,
     pub rewinder: Arc<Rewinder>,
-    pub seats: Arc<Seats>,
-    pub departures: Arc<Departures>,
 }
 
 impl Data {
@@ -302,13 +296,6 @@ impl Data {
         ));
         Self {
             rewinder: Arc::new(Rewinder::new(server.clone(), quotas.clone(), revoker.clone())),
-            seats: Arc::new(Seats::new(server.clone(), revoker.clone())),
-            departures: Arc::new(Departures::new(
-                server.clone(),
-                keys.clone(),
-                revoker.clone(),
-                copier.clone(),
-            )),
             alarms,
             traffic: Arc::new(Traffic::new(server.clone(), map_changes.clone(), writer.clone(), down_out)),
             writer,

@@ -11,20 +11,19 @@ use proto::catalog::{
     name_slot,
 };
 use proto::command::NamespaceCommand;
-use proto::gifts::{DriveChange, HeldVolume, ListHoldings};
 use proto::groups::group_slot;
 use proto::organisation::OfferFolder;
 use proto::roster::{AccountKind, GiveFolder};
 use raft::State;
 use tree::namespace::{self, Head};
-use types::{Error, Login, NamespaceId, NamespaceName, Principal, Result, TenantId};
+use types::{Error, NamespaceId, NamespaceName, Principal, Result, TenantId};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
+use super::people;
 use super::quotas::Quotas;
 use super::revocations::Revoker;
 use super::served::served;
-use super::{people, seats};
 
 /// Creates, finds, transfers and deletes namespaces.
 #[derive(Debug)]
@@ -103,36 +102,23 @@ impl Catalog {
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
             people::require_known_user(&self.server, head.tenant, &owner).await?;
         }
-        let read = move |state: &State| {
-            Ok((
-                namespace::given_bytes(state, namespace)?,
-                namespace::inherited_principals(state, namespace)?,
-            ))
-        };
-        let (bytes, mut former_users) = self.server.read_newest(&self.server.group(partition)?, read).await?;
+        let bytes = self
+            .server
+            .group(partition)?
+            .read_snapshot(|state, _| namespace::fetch_namespace(&served(state), namespace))?
+            .totals
+            .bytes;
+        let former_users = move |state: &State| namespace::inherited_principals(state, namespace);
+        let mut former_users = self.server.read_newest(&self.server.group(partition)?, former_users).await?;
         former_users.extend(before);
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
         let what = ("namespace.owner", format!("id:{namespace} to {owner}"));
         let command = AuditLog::audited(caller, what, command);
         let () = self.quotas.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
-        self.revoker.revoke_former_access(partition, head.tenant, &former_users).await?;
-        seats::offer_seat(&self.server, namespace).await;
-        Ok(())
+        self.revoker.revoke_former_access(partition, head.tenant, &former_users).await.map(drop)
     }
 
     pub(super) async fn give_folder(&self, caller: &Caller, GiveFolder(id, heir): GiveFolder) -> Result<()> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let group = self.server.group(self.server.partition_of(id))?;
-        if self.server.read_newest(&group, move |state| namespace::is_home(state, id)).await? {
-            return Err(Error::invalid(
-                "a home goes only with its person: name a shared folder, or hand them over",
-            ));
-        }
-        self.give(caller, id, heir).await
-    }
-
-    /// Gives a drive to a team, or as a leaver's to a person. It can be repeated.
-    pub(super) async fn give(&self, caller: &Caller, id: NamespaceId, heir: Login) -> Result<()> {
         let (server, head) = (&*self.server, self.server.administer(caller, id).await?);
         let found = people::record_of(server, &heir).await?.filter(|found| found.info.tenant == head.tenant);
         let Some(found) = found.filter(|found| found.info.state == AccountState::Active && !found.is_guest)
@@ -143,11 +129,12 @@ impl Catalog {
             .because(types::reason::unfit_successor(&heir)));
         };
         let read = move |state: &State| {
-            let is_shown = !namespace::is_bucket(state, id)? && namespace::trashed(state, id)?.is_none();
-            Ok((namespace::given_bytes(state, id)?, namespace::inherited_principals(state, id)?, is_shown))
+            let is_bucket = namespace::is_bucket(state, id)?;
+            Ok((namespace::given_bytes(state, id)?, namespace::inherited_principals(state, id)?, is_bucket))
         };
         let (partition, who) = (server.partition_of(id), Principal::User(heir));
-        let (bytes, mut former_users, is_shown) = server.read_newest(&server.group(partition)?, read).await?;
+        let (bytes, mut former_users, is_bucket) =
+            server.read_newest(&server.group(partition)?, read).await?;
         former_users.extend(Principal::parse(&head.owner));
         let (owner, what) = (who.to_string(), ("namespace.owner", format!("id:{id} to {who}")));
         let former = match Principal::parse(&head.owner) {
@@ -159,10 +146,7 @@ impl Catalog {
         let stays = former.is_some_and(|it| {
             it.info.state == AccountState::Active && it.profile.kind == AccountKind::Person
         });
-        let command = match found.profile.kind {
-            AccountKind::Person => NamespaceCommand::Drive(DriveChange::HandOver(id, owner.clone())),
-            _ => NamespaceCommand::GiveFolder(id, owner.clone(), stays),
-        };
+        let command = NamespaceCommand::GiveFolder(id, owner.clone(), stays);
         let command = AuditLog::audited(caller, what, command);
         let () = self.quotas.propose_with_quota(id.slot(), &owner, bytes, command).await?;
         if found.profile.kind == AccountKind::Team && found.profile.folder == Some(id) {
@@ -171,10 +155,9 @@ impl Catalog {
             server.ask_slot(id.slot(), &team).await?;
         }
         self.revoker.revoke_former_access(partition, head.tenant, &former_users).await?;
-        if !is_shown || found.profile.kind != AccountKind::Person {
+        if is_bucket || found.profile.kind != AccountKind::Person {
             return Ok(());
         }
-        seats::offer_seat(server, id).await;
         let offer = OfferFolder {
             tenant: head.tenant,
             folder: id,
@@ -184,25 +167,9 @@ impl Catalog {
         server.ask_slot(group_slot(head.tenant), &offer).await
     }
 
-    pub(super) async fn list_holdings(
-        &self,
-        caller: &Caller,
-        ListHoldings(partition, login): ListHoldings,
-    ) -> Result<Vec<HeldVolume>> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let list = move |state: &State| namespace::list_holdings(state, &login);
-        self.server.read_newest(&self.server.tree_group(partition)?, list).await
-    }
-
     pub(super) async fn delete_namespace(&self, caller: &Caller, request: DeleteNamespace) -> Result<()> {
         let DeleteNamespace { namespace, force } = request;
         self.authorize_owner(caller, namespace).await?;
-        let group = self.server.group(self.server.partition_of(namespace))?;
-        if self.server.read_newest(&group, move |state| namespace::team_of(state, namespace)).await?
-            == Some(namespace)
-        {
-            return Err(Error::invalid("this is a team folder: use `cloudsync admin team delete`"));
-        }
         let what = ("namespace.delete", format!("id:{namespace}"));
         self.audit_log
             .commit(caller, what, namespace.slot(), NamespaceCommand::Delete { namespace, force })

@@ -9,7 +9,7 @@ use proto::accounts::AccountState;
 use proto::command::NamespaceCommand;
 use proto::comments::{
     ChangeComment, ChangeMentions, Comment, CommentBody, CommentChange, CommentCommand, CommentList,
-    FindReaders, ListComments, ListMentions, Mention, MentionChange, Passage,
+    CommentProof, FindReaders, ListComments, ListMentions, Mention, MentionChange, Passage,
 };
 use proto::files::{FileAccess, FindFile};
 use proto::links::LinkScope;
@@ -68,9 +68,9 @@ impl Comments {
                 )?,
                 false => Some(Millis(0)),
             };
-            Ok((sealed, since))
+            Ok((sealed, since, namespace::is_being_edited(state, file.inode)?))
         };
-        let (access, (sealed, since)) = read_file(&self.server, caller, file, read).await?;
+        let (access, (sealed, since, is_being_edited)) = read_file(&self.server, caller, file, read).await?;
         let shared = if sealed.is_empty() { None } else { self.shared_since(caller).await? };
         let since = since.zip(shared).map(|(reached, shared)| reached.max(shared));
         let mut comments = Vec::new();
@@ -81,9 +81,10 @@ impl Comments {
                 // Its ends hold the text around it.
                 comment.body.passage = comment.body.passage.map(|_| Passage::default());
             }
-            comments.push(comment);
+            let proof = CommentProof::new(&self.server.secret, access.entry.content_root, &comment);
+            comments.push((comment, proof));
         }
-        Ok(CommentList { access, comments })
+        Ok(CommentList { access, comments, is_being_edited })
     }
 
     /// When the file's share that the caller uses was made; 0 without a link, and `None` for any other link.
@@ -122,8 +123,12 @@ impl Comments {
             }
             CommentChange::Resolve(is_resolved) => CommentChange::Resolve(is_resolved),
             CommentChange::Remove => CommentChange::Remove,
-            CommentChange::Adopt(..) => {
-                return Err(Error::denied("only a move brings comments to another file"));
+            CommentChange::Adopt(original, _) if !access.can_edit || original.id != id => {
+                return Err(Error::denied("only those who may edit a file can bring comments to it"));
+            }
+            CommentChange::Adopt(original, proof) => {
+                proof.check(&self.server.secret, access.entry.content_root, &original)?;
+                CommentChange::Adopt(Box::new(original.map_body(seal)?), proof)
             }
         };
         let action = match change {

@@ -10,7 +10,7 @@ use proto::stamps::{FolderRights, FolderStamps, StampFolders};
 use raft::State;
 use tree::namespace;
 use types::limits::{BATCH_OP_COUNT_MAX, LIST_PAGE_COUNT_MAX};
-use types::{NamespaceId, Principal, Result};
+use types::{NamespaceId, Result};
 
 use super::core::Metaserver;
 use super::guests::link_of;
@@ -39,11 +39,8 @@ pub(super) async fn list_volumes(
     request: ListVolumes,
 ) -> Result<VolumePage> {
     let request = ListVolumes { with_history: request.with_history && link_of(caller).is_none(), ..request };
-    let who = link_of(caller).is_none().then(|| caller.identity.to_string());
     read(server, caller, request.view, move |state, may_see| {
-        let page = namespace::list_volumes(state, &request, may_see)?;
-        let owner = namespace::drive_seat(state, request.view.namespace)?.map(|it| Principal::User(it.owner));
-        Ok(VolumePage { is_own_drive: owner.is_some_and(|owner| Some(owner.to_string()) == who), ..page })
+        namespace::list_volumes(state, &request, may_see)
     })
     .await
 }

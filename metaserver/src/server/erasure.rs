@@ -6,9 +6,8 @@ use proto::accounts::AccountState;
 use proto::people::PeopleChange;
 use proto::protection::{ErasePerson, Erasure};
 use proto::roster::DirectoryFeed;
-use proto::teams::{FetchTeam, TeamState};
 use tree::namespace;
-use types::{Error, ErrorKind, Login, Result};
+use types::{Error, Login, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
@@ -56,16 +55,8 @@ pub(super) async fn erase_person(
 }
 
 /// Refuses while the person's directory would create them again. Remembering them would keep a part of what is erased.
-/// A team's account is erased only once its folder is deleted.
 async fn require_gone(server: &Metaserver, ldap: Option<&dyn Directory>, login: &Login) -> Result<()> {
     let Some(record) = people::record_of(server, login).await? else { return Ok(()) };
-    if let Some(folder) = record.profile.folder {
-        match server.ask_slot(folder.slot(), &FetchTeam(folder)).await {
-            Ok(Some(team)) if !matches!(team.state, TeamState::Deleted(_)) => record.refuse_if_team()?,
-            Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => {}
-        }
-    }
     let Some(source) = record.profile.source else { return Ok(()) };
     // Not as a transient error, which clients would repeat against the directory.
     let unknown = |e: Error| {

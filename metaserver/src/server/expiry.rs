@@ -17,7 +17,6 @@ use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{ErrorKind, Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
 use super::core::Metaserver;
-use super::view::check_unarchived;
 use crate::limits::{EXPIRY_BATCH_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// The operations for one page, and the continuation marker.
@@ -129,9 +128,6 @@ impl ObjectExpiry {
     /// Deletes each object independently, skipping any that are locked or have changed.
     async fn remove(&self, group: &Group, namespace: NamespaceId, ops: Vec<ObjectOp>) -> Result<()> {
         for ops in ops.chunks(EXPIRY_BATCH_COUNT) {
-            if group.read(|state| check_unarchived(state, namespace))?.is_err() {
-                return Ok(());
-            }
             let ops = ops.iter().map(|op| Op::Object(Box::new(op.clone()))).collect();
             let request = RequestId(self.server.env.random.bytes());
             let write = WriteNamespace { namespace, request, mode: Mode::PerItem, ops };

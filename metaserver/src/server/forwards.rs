@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::command::NamespaceCommand;
-use proto::forwards::{FetchForwards, HasMovedAway, KeepOut, TraceFolder};
+use proto::forwards::{FetchForwards, ForwardItems, HasMovedAway, KeepOut, TraceFolder};
 use proto::namespace::{Freshness, View};
 use raft::State;
 use tree::namespace;
@@ -52,6 +52,14 @@ impl Forwards {
     }
 }
 
+pub(super) async fn add(server: &Metaserver, caller: &Caller, request: ForwardItems) -> Result<()> {
+    let ForwardItems { namespace, pairs, .. } = request;
+    check_count(pairs.len(), BATCH_OP_COUNT_MAX)?;
+    server.authorize_newest(caller, namespace, Privilege::Edit).await?;
+    let partition = server.partition_of(namespace);
+    server.propose(partition, NamespaceCommand::Forward(namespace, pairs)).await
+}
+
 pub(super) async fn fetch(
     server: &Metaserver,
     caller: &Caller,
@@ -86,7 +94,6 @@ pub(super) async fn has_moved_away(
     let check = move |state: &State, _| -> Result<bool> {
         Ok(item.slot() == id.slot()
             && (namespace::forward_of(state, item)?.is_some()
-                || namespace::is_being_moved(state, item)?
                 || namespace::holder_of(state, item)?.is_some_and(|holder| holder != id)))
     };
     server.ask_namespace(caller, Privilege::See, view, check).await

@@ -92,6 +92,7 @@ pub(super) fn check_change(state: &State, (link, id): (LinkTarget, NamespaceId),
         | Op::RecordConflict { path, .. }
         | Op::Remove { path, .. }
         | Op::Split { path, .. }
+        | Op::Arrive { path }
         | Op::PinVersion { path, .. } => vec![path.clone()],
         Op::Share { .. } | Op::PresentTokens(_) => Vec::new(),
         Op::Lock { .. } => return Err(Error::denied("a link does not allow locking: sign in")),

@@ -7,9 +7,8 @@ use futures::future::join_all;
 use net::Caller;
 use proto::homes::FindLost;
 use proto::sharing::Accessor;
-use proto::teams::TeamState;
 use raft::State;
-use tree::namespace::{self, ReachJudge, ReachPurpose, TeamRow};
+use tree::namespace::{self, ReachJudge, ReachPurpose};
 use types::{ErrorKind, NamespaceId, PartitionId, Result};
 
 use super::core::Metaserver;
@@ -30,13 +29,6 @@ pub(super) async fn find_lost(
         for id in folders {
             let is_lost = match namespace::head(state, id) {
                 Err(e) if e.kind() == ErrorKind::NotFound => true,
-                _ if matches!(
-                    namespace::find_team(state, id)?,
-                    Some((team, TeamRow { state: TeamState::Deleted(_), .. })) if team == id
-                ) =>
-                {
-                    true
-                }
                 head => {
                     !who.is(&head?.owner)
                         && namespace::trashed(state, id)?.is_none()

@@ -1,32 +1,29 @@
 //! Requests of an import (I-IMPORT). Each step takes the way that the owner's own change would, with all its rules.
 
 use access::{Action, Privilege, authorize, may_import};
-use chunk::sealed::seal_secret;
 use net::Caller;
 use proto::command::NamespaceCommand;
 use proto::import::{
-    BeginImport, IMPORT_AUTHOR, Import, ImportPermit, ImportStamp, ImportStep, ImportTrace, Imported,
-    ImportedItem, ListImported, NoteChange, TraceImported,
+    BeginImport, IMPORT_AUTHOR, Import, ImportPermit, ImportStamp, ImportStep, Imported, ImportedItem,
+    ListImported, NoteChange,
 };
 use proto::imported_objects::{
     IMPORTED_FROM, InspectObjects, InspectedPage, TranslateVersions, Translations, VERSION_NAME_SIZE_MAX,
 };
 use proto::namespace::{Op, WriteNamespace};
-use proto::people::{AccountEdit, Codes, PeopleChange, PeopleChanged};
+use proto::people::{AccountEdit, PeopleChange, PeopleChanged};
 use proto::roster::AccountKind;
 use proto::shares::{ChangeAccess, CloseFolder};
 use tree::namespace::{self, Head};
-use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, InodeId, NamespaceId, Principal, Result};
+use types::{Error, NamespaceId, Principal, Result};
 
 use super::assembly::Services;
 use super::audit::actor;
 use super::core::Metaserver;
-use super::index::check_count;
 use super::origin::Origin;
 use super::people;
-use super::sign_in::{check_label, code_purpose};
-use crate::limits::{CODE_SECRET_SIZE_MAX, CODE_SECRET_SIZE_MIN, IMPORT_CLOCK_MARGIN_MS, IMPORT_PERMIT_MS};
+use super::sign_in::check_label;
+use crate::limits::{IMPORT_CLOCK_MARGIN_MS, IMPORT_PERMIT_MS};
 use crate::passwords::check_hash;
 
 pub(super) async fn begin(
@@ -53,30 +50,6 @@ pub(super) async fn list(
     authorize(caller.who(), Action::Import)?;
     let group = server.group(server.partition_of(home))?;
     server.read_newest(&group, move |state| namespace::list_imported(state, home, &selection)).await
-}
-
-pub(super) async fn trace(
-    server: &Metaserver,
-    caller: &Caller,
-    TraceImported(slot, items): TraceImported,
-) -> Result<Vec<ImportTrace>> {
-    authorize(caller.who(), Action::Import)?;
-    check_count(items.len(), BATCH_OP_COUNT_MAX)?;
-    let group = server.group(server.map().tree_partition(slot))?;
-    let read = move |state: &raft::State| {
-        let trace = |item: InodeId| -> Result<ImportTrace> {
-            if item.slot() != slot {
-                return Err(Error::invalid("ask for the items of one slot at a time"));
-            }
-            if let Some(copy) = namespace::forward_of(state, item)? {
-                return Ok(ImportTrace::Forwarded(copy));
-            }
-            let found = namespace::find_in_team(state, item)?;
-            Ok(found.map_or(ImportTrace::Elsewhere, |(team, here)| ImportTrace::InTeam(team, here)))
-        };
-        items.into_iter().map(trace).collect::<Result<Vec<_>>>()
-    };
-    server.read_newest(&group, read).await
 }
 
 pub(super) async fn inspect(
@@ -155,12 +128,7 @@ pub(super) async fn import(services: &Services, caller: &Caller, request: Import
             covered_bucket(server, &permit, home).await?;
             services.base.audit_log.change_bucket(caller, home, changes).await?;
         }
-        ImportStep::Password(hash, note) => {
-            set_password(services, caller, &permit, (hash, None), note).await?
-        }
-        ImportStep::PasswordAndCodes(hash, secret, note) => {
-            set_password(services, caller, &permit, (hash, Some(secret)), note).await?;
-        }
+        ImportStep::Password(hash, note) => set_password(server, caller, &permit, hash, note).await?,
     }
     Ok(Vec::new())
 }
@@ -227,13 +195,12 @@ async fn covered_folder(server: &Metaserver, permit: &ImportPermit, id: Namespac
 
 /// A note that is to go asks for no new password. It goes once the one that it tells of is no longer the account's.
 async fn set_password(
-    services: &Services,
+    server: &Metaserver,
     caller: &Caller,
     permit: &ImportPermit,
-    (hash, secret): (String, Option<Vec<u8>>),
+    hash: String,
     note: NoteChange,
 ) -> Result<()> {
-    let server = &*services.base.server;
     let (login, partition) = (permit.owner.clone(), server.login_partition(&permit.owner));
     let has_provider = server.has_provider;
     let read = move |state: &raft::State| {
@@ -258,27 +225,7 @@ async fn set_password(
     if !is_untouched {
         return Err(Error::exists("its password was set here, and stays"));
     }
-    let mut edits = vec![AccountEdit::SetPassword { hash, is_temporary: false }];
-    if let Some(secret) = secret {
-        if !(CODE_SECRET_SIZE_MIN..=CODE_SECRET_SIZE_MAX).contains(&secret.len()) {
-            return Err(Error::invalid(format!(
-                "an authenticator's secret has {CODE_SECRET_SIZE_MIN} to {CODE_SECRET_SIZE_MAX} bytes"
-            )));
-        }
-        let is_replaceable = match &account.codes {
-            Some(codes) => {
-                let present = services.people.sign_ins.open_code_secret(&permit.owner, &codes.sealed)?;
-                note.before.is_some_and(|before| before.history == ImportStamp::of(&present.to_vec()))
-            }
-            None => true,
-        };
-        if is_replaceable {
-            let keys = services.base.keys.unlocked()?;
-            let sealed =
-                seal_secret(keys.current(account.info.tenant)?, &code_purpose(&permit.owner), &secret);
-            edits.push(AccountEdit::SetCodes(Some(Codes { sealed, used: 0, recovery: Vec::new() })));
-        }
-    }
+    let edits = vec![AccountEdit::SetPassword { hash, is_temporary: false }];
     let edit =
         PeopleChange::EditAccount { login: permit.owner.clone(), action: "account.import".to_owned(), edits };
     let _: PeopleChanged =

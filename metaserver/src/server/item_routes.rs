@@ -199,7 +199,7 @@ async fn link_routes(
         by: Principal::User(link.by).to_string(),
         since: link.info.created,
         until: link.until,
-        is_paused: link.is_paused || link.is_orphaned || is_trashed || link.stopped_by.is_some(),
+        is_paused: link.is_paused || is_trashed || link.stopped_by.is_some(),
     };
     Ok(links.into_iter().zip(places).filter(|(link, _)| !link.is_lapsed).map(route).collect())
 }

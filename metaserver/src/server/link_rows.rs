@@ -1,18 +1,16 @@
 //! Reads links where they are stored, and finds out which of them still work.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use access::Ruling;
 use net::Caller;
-use proto::accounts::{AccountState, DeviceToken};
+use proto::accounts::DeviceToken;
 use proto::links::{CollectLinks, LinkDetails, LinkInfo, LinkScope, TenureQuestion};
 use proto::map::PartitionKind;
 use proto::organisation::Affiliation;
-use proto::teams::FetchTeam;
 use raft::State;
 use tree::namespace::{self, LinkTermsRow};
-use types::{ErrorKind, Login, NamespaceId, PartitionId, Principal, Result};
+use types::{Login, PartitionId, Principal, Result};
 
 use super::core::Metaserver;
 use super::people;
@@ -35,18 +33,7 @@ pub(super) async fn collect(
         let LinkTermsRow { terms, salt, .. } = more.unwrap_or_default();
         let token = salt.map(|salt| DeviceToken { id: info.id, secret: server.secret.link_secret(salt) });
         let until = info.expires;
-        LinkDetails {
-            info,
-            by,
-            terms,
-            token,
-            granted,
-            is_lapsed: false,
-            is_paused,
-            is_orphaned: false,
-            stopped_by: None,
-            until,
-        }
+        LinkDetails { info, by, terms, token, granted, is_lapsed: false, is_paused, stopped_by: None, until }
     };
     Ok(server.read_newest(&server.tree_group(partition)?, read).await?.into_iter().map(describe).collect())
 }
@@ -82,27 +69,19 @@ async fn mark_lapsed(server: &Metaserver, links: &mut [LinkDetails]) -> Result<(
     Ok(())
 }
 
-/// Sets `is_lapsed`, `is_orphaned`, and what the rules say: `stopped_by` and `until`.
+/// Sets `is_lapsed`, and what the rules say: `stopped_by` and `until`.
 pub(super) async fn judge(server: &Metaserver, links: &mut [LinkDetails]) -> Result<()> {
     mark_lapsed(server, links).await?;
     let is_ruled = |link: &LinkDetails| !link.is_lapsed && link.kind().is_public();
     let makers = BTreeSet::from_iter(links.iter().filter(|link| is_ruled(link)).map(|link| link.by.clone()));
-    let (makers, mut known) = (Vec::from_iter(makers), BTreeMap::<Login, (Affiliation, bool)>::new());
+    let (makers, mut known) = (Vec::from_iter(makers), BTreeMap::<Login, Affiliation>::new());
     for part in makers.chunks(LINK_MAKER_IN_FLIGHT_MAX) {
         let asked = Vec::from_iter(part.iter().map(|login| affiliation(server, login.clone())));
         known.extend(futures::future::try_join_all(asked).await?);
     }
-    let (now, mut are_teams) = (server.env.clock.agreed(), BTreeMap::new());
+    let now = server.env.clock.agreed();
     for link in links.iter_mut() {
-        let has_left = link.is_lapsed || known.get(&link.by).is_some_and(|(_, is_active)| !is_active);
-        if has_left && link.kind().is_public() && link.info.expires.is_none_or(|end| now <= end) {
-            let id = link.info.namespace;
-            link.is_orphaned = match are_teams.entry(id) {
-                Entry::Occupied(entry) => *entry.get(),
-                Entry::Vacant(entry) => *entry.insert(is_teams(server, id).await?),
-            };
-        }
-        if let Some((found, _)) = known.get(&link.by).filter(|_| is_ruled(link)) {
+        if let Some(found) = known.get(&link.by).filter(|_| is_ruled(link)) {
             (link.stopped_by, link.until) =
                 Ruling::of(&found.rules, &found.groups).judge_link((&link.info).into(), now);
         }
@@ -110,18 +89,10 @@ pub(super) async fn judge(server: &Metaserver, links: &mut [LinkDetails]) -> Res
     Ok(())
 }
 
-async fn is_teams(server: &Metaserver, id: NamespaceId) -> Result<bool> {
-    match server.ask_slot(id.slot(), &FetchTeam(id)).await {
-        Err(e) if e.kind() == ErrorKind::NotFound => Ok(false),
-        found => Ok(found?.is_some()),
-    }
-}
-
-/// A maker's groups and rules, and whether they can sign in.
-async fn affiliation(server: &Metaserver, login: Login) -> Result<(Login, (Affiliation, bool))> {
-    let Some(info) = people::record_of(server, &login).await?.map(|record| record.info) else {
-        return Ok((login, (Affiliation::default(), false)));
+async fn affiliation(server: &Metaserver, login: Login) -> Result<(Login, Affiliation)> {
+    let Some(tenant) = people::tenant_of(server, &login).await? else {
+        return Ok((login, Affiliation::default()));
     };
-    let found = people::affiliation_of(server, info.tenant, &Principal::User(login.clone())).await?;
-    Ok((login, (found, info.state == AccountState::Active)))
+    let found = people::affiliation_of(server, tenant, &Principal::User(login.clone())).await?;
+    Ok((login, found))
 }

@@ -13,23 +13,22 @@ use proto::people::PeopleChange;
 use proto::roster::AccountKind;
 use proto::sharing::FoundTeam;
 use raft::{Group, State};
-use tracing::{debug, warn};
+use tracing::debug;
 use tree::{namespace, root};
 use types::{ErrorKind, Login, Result};
 
 use super::core::Metaserver;
-use super::teams::Teams;
 use crate::limits::MIGRATION_CHECK_PERIOD;
 
 /// Goes through each partition once, when this node first leads it. Each step finds out whether it is needed, so one
 /// that was interrupted is finished by the next leader.
-pub(super) async fn migrate(server: Arc<Metaserver>, teams: Arc<Teams>) {
+pub(super) async fn migrate(server: Arc<Metaserver>) {
     let mut done = BTreeSet::new();
     while !server.is_retired() {
         let mut due = server.host.groups();
         due.retain(|group| group.is_leader() && !done.contains(&group.id()));
         for group in due {
-            match migrate_partition(&server, &teams, &group).await {
+            match migrate_partition(&server, &group).await {
                 Ok(()) => drop(done.insert(group.id())),
                 Err(e) => debug!(partition = %group.id(), "the partition will be migrated later: {e}"),
             }
@@ -38,13 +37,13 @@ pub(super) async fn migrate(server: Arc<Metaserver>, teams: Arc<Teams>) {
     }
 }
 
-async fn migrate_partition(server: &Metaserver, teams: &Teams, group: &Arc<Group>) -> Result<()> {
+async fn migrate_partition(server: &Metaserver, group: &Arc<Group>) -> Result<()> {
     server.raise_level(group).await?;
     match server.kind_of(group.id())? {
         PartitionKind::Root => date_history(server, group).await,
         PartitionKind::Tree => {
             index_accounts(server, group).await?;
-            found_teams(server, teams, group).await?;
+            found_teams(server, group).await?;
             super::known::migrate(server, group).await
         }
         PartitionKind::Index => Ok(()),
@@ -93,8 +92,8 @@ async fn index_accounts(server: &Metaserver, group: &Arc<Group>) -> Result<()> {
     }
 }
 
-/// Makes the folders of the teams from before level 17 known as such, and empties their accounts' homes.
-async fn found_teams(server: &Metaserver, service: &Teams, group: &Arc<Group>) -> Result<()> {
+/// Makes the folders of the teams from before level 17 known as such.
+async fn found_teams(server: &Metaserver, group: &Arc<Group>) -> Result<()> {
     let mut after: Option<Login> = None;
     loop {
         let read = move |state: &State| {
@@ -113,13 +112,7 @@ async fn found_teams(server: &Metaserver, service: &Teams, group: &Arc<Group>) -
         let (teams, next) = server.read_newest(group, read).await?;
         for team in teams {
             match server.ask_slot(team.folder.slot(), &team).await {
-                Err(e) if e.kind() == ErrorKind::NotFound => continue,
-                done => done?,
-            }
-            match Box::pin(service.recover(&team.team, team.folder)).await {
-                Err(e) if !e.is_transient() => {
-                    warn!(team = %team.team, "files stay in the home of a team's account: {e}")
-                }
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
                 done => done?,
             }
         }

@@ -242,8 +242,7 @@ impl Files {
         };
         let is_administrator = authorize(caller.who(), Action::AdministerCluster).is_ok();
         let privilege = if is_administrator { Privilege::Read } else { Privilege::Edit };
-        let (seq, scope, (found, symlinks, next)) =
-            self.server.ask_namespace(caller, privilege, view, list).await?;
+        let (seq, scope, (found, next)) = self.server.ask_namespace(caller, privilege, view, list).await?;
         let top = match top {
             Top::Path(path) if path.is_root() => String::new(),
             Top::Path(path) => path.to_string(),
@@ -259,7 +258,7 @@ impl Files {
             let opened = Opened { seq, version, manifest: self.keys.open_content(manifest)?, tickets };
             Ok(ExportedVersion { path, is_newest, opened })
         };
-        Ok(ExportPage { versions: found.into_iter().map(open).collect::<Result<_>>()?, symlinks, next })
+        Ok(ExportPage { versions: found.into_iter().map(open).collect::<Result<_>>()?, next })
     }
 
     /// For a file link, the namespace that its file is in now.

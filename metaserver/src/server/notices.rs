@@ -1,5 +1,6 @@
 //! Tells the devices that follow a folder of its locks and alarms.
 
+use access::Privilege;
 use env::mutant::Mutant;
 use env::time::{Duration, timeout};
 use net::Caller;
@@ -10,11 +11,11 @@ use raft::State;
 use tree::namespace::{self, NoticeReader};
 use types::{Error, Result};
 
-use super::alarms::told;
 use super::audit::author;
 use super::core::Metaserver;
 use super::lapsed_locks;
 use super::streaming::Streaming;
+use super::view::may;
 use crate::limits::{READ_CATCH_UP_MS_MAX, SETTLE_TIME_MAX};
 
 pub(super) async fn watch_folder(
@@ -40,9 +41,9 @@ pub(super) async fn watch_folder(
     let (reader, viewer, clock) =
         (NoticeReader { author: author(caller), device, seen }, caller.clone(), server.env.clock.clone());
     let read = move |state: &State| {
-        let tell = |alarm| told::tell(state, &viewer, (id, clock.agreed()), alarm);
+        let is_owner = || may(state, &viewer, id, Privilege::Own, clock.agreed());
         // By the clock that dates commands.
-        namespace::folder_notices(state, (id, top), &reader, tell, clock.wall())
+        namespace::folder_notices(state, (id, top), &reader, is_owner, clock.wall())
     };
     let has_news = |update: &NoticeUpdate| update.seen != seen;
     let (journal, mut notices) = streaming.follow_until(caller, follow, read, has_news).await?;

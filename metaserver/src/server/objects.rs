@@ -11,10 +11,9 @@ use proto::buckets::{
 use proto::catalog::{NamespaceFound, name_slot};
 use proto::command::NamespaceCommand;
 use proto::namespace::{Freshness, View};
-use proto::teams::DescribeBucket;
 use raft::State;
 use tree::namespace::{self, Unfolded};
-use types::{ChunkKey, Error, ErrorKind, NamespaceName, ObjectVersion, Result, Scope, Seq, TenantId};
+use types::{ChunkKey, ErrorKind, ObjectVersion, Result, Scope, Seq, TenantId};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
@@ -62,7 +61,7 @@ impl Buckets {
         Ok(NamespaceFound { namespace })
     }
 
-    /// A bucket is in the slot of its name, so one partition holds both. A team's is not found here.
+    /// A bucket is in the slot of its name, so one partition holds both.
     pub(super) async fn fetch_bucket(&self, caller: &Caller, request: FetchBucket) -> Result<BucketInfo> {
         authorize(caller.who(), Action::ViewCluster)?;
         let FetchBucket { name } = request;
@@ -74,24 +73,8 @@ impl Buckets {
             Ok(id) => id,
             Err(_) => self.server.read_newest(&group, find).await?,
         };
-        if id.slot() != name_slot(&name) {
-            return Err(no_bucket(&name));
-        }
-        self.describe_bucket(caller, DescribeBucket(id, name)).await
-    }
-
-    pub(super) async fn describe_bucket(
-        &self,
-        caller: &Caller,
-        DescribeBucket(id, name): DescribeBucket,
-    ) -> Result<BucketInfo> {
         let view = View { namespace: id, freshness: Freshness::Linearizable };
-        let fetch = move |state: &State, _| {
-            // The gateway would go on applying the policy of a team folder that is deleted.
-            let is_live = namespace::trashed(state, id)?.is_none();
-            let found = namespace::find_bucket(state, id)?.filter(|(own, _)| is_live && *own == name);
-            found.map(|(_, info)| info).ok_or_else(|| no_bucket(&name))
-        };
+        let fetch = move |state: &State, _| namespace::fetch_bucket(state, &name);
         match self.server.ask_namespace(caller, Privilege::See, view, fetch.clone()).await {
             // An upload-only caller needs the bucket's id and scope.
             Err(e) if e.kind() == ErrorKind::Denied => {
@@ -171,10 +154,6 @@ impl Buckets {
         let list = move |state: &State, seq| namespace::list_parts(state, &request, seq);
         self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
-}
-
-fn no_bucket(name: &NamespaceName) -> Error {
-    Error::not_found(format!("there is no namespace {name}: create it first"))
 }
 
 /// No journal position says how far an upload has come.

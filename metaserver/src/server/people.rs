@@ -10,10 +10,9 @@ use proto::map::PartitionKind;
 use proto::organisation::Affiliation;
 use proto::provider::FindSubject;
 use proto::roster::{AccountKind, DirectoryFeed, ListPeople, PeopleSelection, PersonRecord, name_subject};
-use proto::shares::{AccessRole, ListAccess};
 use raft::State;
 use tree::namespace::{self, Account};
-use types::{Error, ErrorKind, GroupName, Login, NamespaceId, PartitionId, Principal, Result, TenantId};
+use types::{Error, ErrorKind, GroupName, Login, PartitionId, Principal, Result, TenantId};
 
 use super::core::Metaserver;
 use crate::batches::Batches;
@@ -57,23 +56,6 @@ pub(super) async fn record_of(server: &Metaserver, login: &Login) -> Result<Opti
 pub(super) async fn team_of(server: &Metaserver, owner: &str) -> Result<Option<PersonRecord>> {
     let Ok(Principal::User(login)) = Principal::parse(owner) else { return Ok(None) };
     Ok(record_of(server, &login).await?.filter(|record| record.profile.kind == AccountKind::Team))
-}
-
-/// The people and groups who manage a folder now, if it belongs to a team.
-pub(super) async fn managers_of(
-    server: &Metaserver,
-    namespace: NamespaceId,
-    owner: &str,
-) -> Result<BTreeSet<Principal>> {
-    if team_of(server, owner).await?.is_none() {
-        return Ok(BTreeSet::new());
-    }
-    let (mut grants, now) = (
-        server.ask_slot(namespace.slot(), &ListAccess { namespace }).await?.grants,
-        server.env.clock.agreed(),
-    );
-    grants.retain(|grant| grant.role == AccessRole::Manager && grant.until.is_none_or(|until| now <= until));
-    Ok(grants.into_iter().map(|grant| grant.who).collect())
 }
 
 /// What people call an identity: its display name, or else its login.

@@ -48,6 +48,7 @@ fn ability_for(op: &Op) -> Privilege {
         | Op::Lock { .. }
         | Op::PatchAttributes { .. }
         | Op::MkdirClosed { .. }
+        | Op::Arrive { .. }
         | Op::RecordConflict { .. }
         | Op::ResolveConflict { .. }
         | Op::MoveFrom { .. } => Privilege::Edit,

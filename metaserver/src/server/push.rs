@@ -1,6 +1,6 @@
 //! Web Push: subscription requests, and the task that announces events in the partitions this node leads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use access::{Action, authorize};
@@ -218,18 +218,15 @@ impl Notifier {
         });
     }
 
-    /// Tells some people of an alarm.
-    pub(super) async fn announce_alarm(
-        &self,
-        logins: Vec<Login>,
-        alarm: &proto::protection::Alarm,
-    ) -> Result<()> {
-        if !self.sender.is_enabled() {
-            return Ok(());
-        }
-        let message =
-            json!({ "type": "alarm", "count": alarm.count, "by": alarm.author.strip_prefix("user/") });
-        for subscriber in self.subscribers_among(logins).await? {
+    /// Tells the owner of the files.
+    pub(super) async fn announce_alarm(&self, owner: &str, alarm: &proto::protection::Alarm) -> Result<()> {
+        let login = |who: &str| match Principal::parse(who) {
+            Ok(Principal::User(login)) if self.sender.is_enabled() => Some(login),
+            _ => None,
+        };
+        let logins = BTreeSet::from_iter(login(owner));
+        let message = json!({ "type": "alarm", "count": alarm.count, "by": login(&alarm.author).map(|by| by.to_string()) });
+        for subscriber in self.subscribers_among(Vec::from_iter(logins)).await? {
             let _connection = self.sender.reserve().await;
             if let Err(e) = self.send(&subscriber, &message).await {
                 warn!(login = %subscriber.login, "cannot deliver a push notification: {e}");

@@ -25,7 +25,6 @@ use types::{Millis, NamespaceId, Result, Seq};
 use super::audit::AuditLog;
 use super::core::Metaserver;
 use super::protection::Protector;
-use super::view::check_unarchived;
 use crate::limits::{ERASE_ROW_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// Manages retention policies and removes versions and trash that have outlived them.
@@ -213,13 +212,8 @@ impl Pruner {
         }
     }
 
-    /// Concurrently changed items are rejected and revisited in the next scan. An archived team folder keeps all it has.
+    /// Concurrently changed items are rejected and revisited in the next scan.
     async fn purge_permanently(&self, group: &Group, command: RetentionCommand) -> Result<()> {
-        if let RetentionCommand::Purge { namespace, .. } = command
-            && group.read(|state| check_unarchived(state, namespace))?.is_err()
-        {
-            return Ok(());
-        }
         match self.server.propose::<_, Purged>(group.id(), NamespaceCommand::Retention(command)).await {
             Err(e) if e.is_transient() => return Err(e),
             Err(e) => debug!(partition = %group.id(), "a purge was rejected: {e}"),
@@ -265,7 +259,6 @@ impl Pruner {
         action: &str,
     ) -> Result<Purged> {
         self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
-        self.server.refuse_if_archived(namespace).await?;
         let command = super::accessors::limit(
             super::accessors::of_caller(caller),
             NamespaceCommand::Retention(command),

@@ -22,8 +22,8 @@ use super::core::Metaserver;
 use super::quotas::Quotas;
 use super::revocations::Revoker;
 use super::served::served;
-use super::view::{Subject, check_unarchived, may};
-use super::{lapsed_locks, seats, typing};
+use super::view::{Subject, may};
+use super::{lapsed_locks, typing};
 use crate::limits::{NODE_WATCH_PERIOD, QUOTA_LEASE_TRY_COUNT_MAX, REWIND_PLAN_COUNT_MAX};
 
 /// Serves and runs rewinds.
@@ -119,22 +119,16 @@ impl Rewinder {
             }
             Err(_) => (self.server.administer(caller, id).await?.owner, true),
         };
-        if is_for_owner {
-            self.server.refuse_if_archived(id).await?;
-        }
         lapsed_locks::end(&self.server, id).await;
         typing::flush(&self.server, id).await?;
         let caller = caller.clone();
         let read = move |state: &State| {
-            let may = |id, privilege| match is_for_owner {
-                true => check_unarchived(state, id).map(|open| open.is_ok()),
-                false => may(state, &caller, id, privilege, now),
-            };
+            let may = |id, privilege| Ok(is_for_owner || may(state, &caller, id, privilege, now)?);
             let who = super::accessors::of_caller(&caller);
             let since = |id| match is_for_owner || !who.is_person() {
                 true => Ok(Millis(0)),
                 false => Ok(ReachJudge { state, who: &who, now }
-                    .since_in(id, ReachPurpose::History)?
+                    .since_in(id, ReachPurpose::History(""))?
                     .unwrap_or(now)),
             };
             let (may_edit, may_recover) = (|id| may(id, Privilege::Edit), |id| may(id, Privilege::Manage));
@@ -188,7 +182,6 @@ impl Rewinder {
             }
             Ok(left) => left,
         };
-        seats::tell_drives(&self.server, namespace.slot()).await?;
         info!(%namespace, id, "a rewind has ended");
         self.propose(namespace, RewindCommand::End(id, left)).await
     }
@@ -208,7 +201,6 @@ impl Rewinder {
         preview.items.retain(|item| item.action == RewindAction::Skip);
         for steps in plan.batches() {
             left -= steps.len() as u64;
-            self.group_of(top)?.read(|state| check_unarchived(state, top)?)?;
             if self.apply_batch((&job, &owner), steps.to_vec(), left, &mut preview).await? {
                 self.revoker.fence_replicas(self.server.partition_of(top)).await?;
             }

@@ -8,8 +8,7 @@ use proto::replication::PinLocal;
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
-use super::{acme, conflicts, forwards, imports, key_aliases, known, roster, rules, scopes};
-use super::{arrivals, carried_routes};
+use super::{acme, conflicts, forwards, imports, key_aliases, known, remount, roster, rules, scopes};
 use super::{directory, drives, erasure, handouts, holder, holds, homes, marks, tenure};
 
 /// All methods that a metaserver serves.
@@ -121,6 +120,7 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.files.list_mounts(caller, request).boxed())
         .on(|s, caller, request| conflicts::list(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_shared(caller, request).boxed())
+        .on(|s, caller, request| forwards::add(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::fetch(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::has_moved_away(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| forwards::trace(&s.base.server, caller, request).boxed())
@@ -128,10 +128,7 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| {
             super::notices::watch_folder(&s.base.server, &s.base.streaming, caller, request).boxed()
         })
-        .on(|s, caller, request| s.data.departures.start(caller, request).boxed())
-        .on(|s, caller, request| arrivals::advance((&s.base.server, &s.base.quotas), caller, request).boxed())
-        .on(|s, caller, request| arrivals::former_ids(&s.base.server, caller, request).boxed())
-        .on(|s, caller, request| carried_routes::carry(s, caller, request).boxed())
+        .on(|s, caller, request| remount::follow_folder(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::check_places(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_volumes(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| drives::list_discarded(&s.base.server, caller, request).boxed())
@@ -222,7 +219,6 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| imports::translate(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| imports::begin(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| imports::list(&s.base.server, caller, request).boxed())
-        .on(|s, caller, request| imports::trace(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| imports::import(s, caller, request).boxed())
         .on(|s, caller, request| s.people.shares.break_glass(caller, request).boxed())
         .on(|s, caller, request| s.people.shares.close_folder(caller, request).boxed())
@@ -249,14 +245,11 @@ fn organisation_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.provisioning.provision(caller, request).boxed())
         .on(|s, caller, request| s.people.directory_reader.control(caller, request).boxed())
         .on(|s, caller, request| s.people.teams.create_owner(caller, request).boxed())
-        .on(|s, caller, request| s.people.teams.hand_over_home(&s.data.catalog, caller, request).boxed())
+        .on(|s, caller, request| s.people.teams.gather_home(caller, request).boxed())
         .on(|s, caller, request| s.people.teams.rename(caller, request).boxed())
         .on(|s, caller, request| super::ties::name_folder(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.people.teams.offer_folder(caller, request).boxed())
         .on(|s, caller, request| s.data.catalog.give_folder(caller, request).boxed())
-        .on(|s, caller, request| s.data.catalog.list_holdings(caller, request).boxed())
-        .on(|s, caller, request| super::seats::find_mount(&s.base.server, caller, request).boxed())
-        .on(|s, caller, request| s.data.seats.follow_mount(caller, request).boxed())
         .on(|s, caller, request| s.people.accounts.create_service_key(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.list_all(caller, request).boxed())
         .on(|s, caller, request| s.base.audit_log.search(caller, request).boxed())
@@ -264,12 +257,6 @@ fn organisation_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.postman.change(caller, request).boxed())
         .on(|s, caller, request| s.people.postman.notify(caller, request).boxed())
         .on(|s, caller, request| s.people.postman.welcome(caller, request).boxed())
-        .on(|s, caller, request| s.people.teams.fetch(caller, request).boxed())
-        .on(|s, caller, request| s.people.teams.change(caller, request).boxed())
-        .on(|s, caller, request| s.people.teams.claim_name(caller, request).boxed())
-        .on(|s, caller, request| s.data.buckets.describe_bucket(caller, request).boxed())
-        .on(|s, caller, request| s.people.share_links.adopt(caller, request).boxed())
-        .on(|s, caller, request| s.people.share_links.receive(caller, request).boxed())
 }
 
 fn space_routes(routes: Routes<Services>) -> Routes<Services> {
@@ -319,7 +306,6 @@ fn history_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.base.audit_log.record_reads(caller, request).boxed())
         .on(|s, caller, request| s.data.alarms.list_alarms(caller, request).boxed())
         .on(|s, caller, request| s.data.alarms.dismiss_alarm(caller, request).boxed())
-        .on(|s, caller, request| super::alarms::told::find(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.data.files.export_files(caller, request).boxed())
         .on(|s, caller, request| s.data.rewinder.preview_rewind(caller, request).boxed())
         .on(|s, caller, request| s.data.rewinder.start_rewind(caller, request).boxed())

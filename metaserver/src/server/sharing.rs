@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use access::{Action, LinkFacts, Privilege, Ruling, authorize};
 use net::Caller;
-use proto::accounts::{AccountState, DeviceToken, login_slot};
+use proto::accounts::{DeviceToken, login_slot};
 use proto::links::{
     ChangeLink, CollectLinks, CreateLink, FindLinks, LinkAction, LinkCreated, LinkDetails, LinkScope,
     LinkTarget, LinkUses, ListLinkUses, TenureQuestion, UseLink,
@@ -12,9 +12,8 @@ use proto::links::{
 use proto::people::{NewSharedLink, PeopleChange};
 use proto::roster::ListAllLinks;
 use proto::routes::RouteItem;
-use proto::shares::{AccessRole, ListAccess};
-use proto::sharing::{SharingChange, TieShare};
-use proto::teams::{AdoptLink, ReceiveLink};
+use proto::shares::AccessRole;
+use proto::sharing::TieShare;
 use raft::State;
 use tree::namespace;
 use types::limits::LINK_MESSAGE_SIZE_MAX;
@@ -101,8 +100,7 @@ impl ShareLinks {
             is_urgent: false,
         });
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
-        let question = TenureQuestion::of_link(creator.clone(), target, &terms);
-        let granted = tenures(&self.server, vec![question]).await?.pop().flatten();
+        let granted = tenure(&self.server, creator, target).await?;
         if let Some(recipient) = terms.recipient.clone().filter(|_| granted.is_some()) {
             let tie = TieShare(RouteItem { namespace: target.namespace, inode: target.inode }, recipient);
             self.server.ask_slot(target.namespace.slot(), &tie).await?;
@@ -164,7 +162,11 @@ impl ShareLinks {
             )));
         }
         if edit.target.is_none() {
-            self.check_tenure(&link, edit.role.unwrap_or(link.info.role)).await?;
+            let now = tenures(&self.server, vec![TenureQuestion::from(&link)]).await?;
+            if has_lapsed(link.granted, now.into_iter().next().flatten()) {
+                return Err(Error::conflict("this link has ended: create a new one")
+                    .because(types::reason::own_link_expired()));
+            }
         }
         let has_recipient = link.terms.recipient.is_some();
         edit.role.map_or(Ok(()), |role| Self::check_role(role, has_recipient))?;
@@ -200,83 +202,6 @@ impl ShareLinks {
             self.server.add_credential(caller, actor(caller), &link.by, PeopleChange::ResumeLink(id)).await?;
         }
         load(&self.server, id).await?.token.ok_or_else(|| Error::internal("a changed link has no secret"))
-    }
-
-    /// Refuses a link that has lapsed, or would with this role.
-    async fn check_tenure(&self, link: &LinkDetails, role: AccessRole) -> Result<()> {
-        let present = TenureQuestion::from(link);
-        let wanted = TenureQuestion { target: LinkTarget { role, ..present.target }, ..present.clone() };
-        let mut lapsed = tenures(&self.server, vec![present, wanted])
-            .await?
-            .into_iter()
-            .map(|since| has_lapsed(link.granted, since));
-        if lapsed.next() != Some(false) {
-            return Err(Error::conflict("this link has ended: create a new one")
-                .because(types::reason::own_link_expired()));
-        }
-        match lapsed.next() {
-            Some(false) => Ok(()),
-            _ => Err(Error::denied("an editor's link can only show: a manager can create another")),
-        }
-    }
-
-    /// The heir gets it first, so an interruption leaves it with its maker, and the request can be repeated.
-    pub(super) async fn adopt(&self, caller: &Caller, AdoptLink(id, heir): AdoptLink) -> Result<DeviceId> {
-        let server = &*self.server;
-        authorize(caller.who(), Action::ActForAccount(&heir))?;
-        let (mut links, is_administrator) =
-            ([load(server, id).await?], authorize(caller.who(), Action::AdministerCluster).is_ok());
-        if !is_administrator && !is_managed_by(server, caller, &links[0]).await? {
-            return Err(no_link(id));
-        }
-        judge(server, &mut links).await?;
-        let [LinkDetails { info, by, terms, is_orphaned, .. }] = links;
-        let granted = tenures(server, vec![TenureQuestion::of_link(heir.clone(), info.target(), &terms)])
-            .await?
-            .pop()
-            .flatten();
-        if !is_orphaned || granted.is_none() {
-            // A hand-over passes on the links to a leaver's own files, which work once those have followed.
-            let (namespace, maker) = (info.namespace, people::record_of(server, &by).await?);
-            let owner = server.ask_slot(namespace.slot(), &ListAccess { namespace }).await?.owner;
-            let has_left = maker.is_some_and(|maker| maker.info.state != AccountState::Active);
-            let follows = granted.is_some() || owner == Principal::User(by).to_string();
-            if !(is_administrator && has_left && follows && terms.recipient.is_none()) {
-                return Err(Error::conflict(match granted {
-                    Some(_) => format!(
-                        "link {id} does not wait for a manager: only a leaver's link in a team folder does"
-                    ),
-                    None => format!("{heir} may not have a link to what link {id} opens"),
-                }));
-            }
-        }
-        let partition = server.map().tree_partition(id.slot());
-        let read =
-            move |state: &State| Ok((namespace::shared_link(state, id)?, namespace::link_terms(state, id)?));
-        let (row, more) = server.read_newest(&server.group(partition)?, read).await?;
-        let (salt, granted) = (more.and_then(|more| more.salt), granted.unwrap_or_default());
-        let link = ReceiveLink {
-            heir: heir.clone(),
-            info,
-            hash: row.hash,
-            password: row.password,
-            terms,
-            salt,
-            granted,
-        };
-        let successor = server.ask_slot(login_slot(&heir), &link).await?;
-        let pass = PeopleChange::Sharing(SharingChange::PassLink(id, successor, heir));
-        let changed = server.change_people(partition, actor(caller), pass).await?;
-        self.revoker.publish_revocations(partition, &changed).await?;
-        Ok(successor)
-    }
-
-    pub(super) async fn receive(&self, caller: &Caller, link: ReceiveLink) -> Result<DeviceId> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let partition = self.server.login_partition(&link.heir);
-        let change = PeopleChange::Sharing(SharingChange::ReceiveLink(Box::new(link)));
-        let changed = self.server.change_people(partition, actor(caller), change).await?;
-        changed.device.ok_or_else(|| Error::internal("a link was stored without an id"))
     }
 
     async fn hash(&self, password: Option<String>) -> Result<Option<String>> {

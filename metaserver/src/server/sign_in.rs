@@ -128,12 +128,7 @@ impl SignIns {
         };
         let partition = self.server.map().tree_partition(slot);
         if self.server.group(partition).is_ok_and(|group| group.is_leader()) {
-            return match self.authenticate(partition, request.proof.clone(), from).await {
-                Err(e) if e.kind() == ErrorKind::Denied => {
-                    Box::pin(self.follow_adoption(SignIn { from, ..request }, e)).await
-                }
-                answer => answer,
-            };
+            return self.authenticate(partition, request.proof, from).await;
         }
         if caller.identity.is_node() {
             return Err(Error::stale_epoch(format!(

@@ -1,7 +1,5 @@
-//! Team folders and hand-overs: owners that nobody signs in to, and putting folders in homes (decisions 0079, 0092).
+//! Team folders and hand-overs: creating an owner that nobody signs in to, and putting folders in homes (decision 0079).
 
-mod life;
-mod recovered;
 mod rename;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,28 +12,26 @@ use proto::accounts::AccountState;
 use proto::audit::Actor;
 use proto::command::NamespaceCommand;
 use proto::drive::Locate;
-use proto::gifts::HandOverHome;
 use proto::marks::{ChangeMarks, MarkChange};
 use proto::namespace::{
-    Attributes, DirRef, Done, Expect, FetchNamespace, Freshness, HIDDEN_DIR, Mode, NewContent, Op, Stat,
-    View, WriteNamespace, mount_target,
+    Attributes, DirRef, Done, Expect, FetchNamespace, Freshness, HIDDEN_DIR, ListDir, Mode, NewContent, Op,
+    Stat, View, WriteNamespace, mount_target,
 };
 use proto::organisation::{Affiliation, OfferFolder, OrganisationChange, ProfileEdit};
 use proto::people::{AccountEdit, NewAccount, PeopleChange};
 use proto::retention::{PurgeItem, Purged, RetentionCommand};
 use proto::revocations::About;
-use proto::roster::{AccountKind, CreateOwner, PersonRecord};
-use proto::shares::{ListAccess, ListMounts};
+use proto::roster::{AccountKind, CreateOwner, GatherHome, PersonRecord};
+use proto::shares::ListMounts;
 use proto::sharing::{Accessor, FoundTeam};
-use proto::teams::{FetchTeam, TeamState};
 use raft::State;
 use tokio::sync::Mutex;
 use tracing::{debug, warn};
 use tree::namespace;
+use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorKind, Login, Name, NamespaceId, Path, Principal, RequestId, Result, numbered};
 
 use super::audit::actor;
-use super::catalog::Catalog;
 use super::core::Metaserver;
 use super::keys::ClusterKeys;
 use super::revocations::Revoker;
@@ -83,11 +79,6 @@ impl Teams {
         let new = NewAccount { login: login.clone(), tenant, name, email, password, quota };
         self.commit(actor(caller), OrganisationChange::CreateOwner(new, kind)).await?;
         let PersonRecord { info, profile, .. } = self.person(&login).await?;
-        if let Some(own) = profile.folder
-            && self.owner_of(own).await?.is_none()
-        {
-            return Err(Error::exists(format!("{login} has had a folder, which was purged")));
-        }
         let folder = match (profile.folder, folder) {
             _ if kind != AccountKind::Team => return Ok(None),
             (Some(own), Some(given)) if own != given => {
@@ -147,21 +138,18 @@ impl Teams {
         }
     }
 
-    /// What the person has received from others is taken out first. Their team folders return if they do.
-    pub(super) async fn hand_over_home(
+    /// Whatever the person has received from others stays at the top of their home.
+    pub(super) async fn gather_home(
         &self,
-        catalog: &Catalog,
         caller: &Caller,
-        HandOverHome(login, heir): HandOverHome,
+        GatherHome(login, heir): GatherHome,
     ) -> Result<Option<NamespaceId>> {
         authorize(caller.who(), Action::AdministerCluster)?;
-        let leaver = self.person(&login).await?;
-        leaver.refuse_if_team()?;
-        let PersonRecord { info, profile, is_suspended, .. } = leaver;
+        let PersonRecord { info, profile, is_suspended, .. } = self.person(&login).await?;
         if info.state == AccountState::Active {
             return Err(Error::conflict(format!("{login} can still sign in: disable the account first")));
         }
-        let (home, owner) = (info.home, format!("user/{login}"));
+        let (home, owner, mut target) = (info.home, format!("user/{login}"), None);
         let group = self.server.group(self.server.partition_of(home))?;
         // As an administrator's decision, which no directory or provider undoes.
         if profile.is_disabled_by_source || is_suspended {
@@ -175,34 +163,55 @@ impl Teams {
             detail: format!("to {heir}"),
         };
         self.server.change_people(group.id(), actor(caller), note).await?;
-        let leaver = owner.clone();
-        let read = move |state: &State| {
-            let is_due = namespace::head(state, home)?.owner == leaver && !namespace::is_unused(state, home)?;
-            Ok((is_due, received_mounts(state, home)?))
+        let is_own = |id: NamespaceId| {
+            id.slot() == home.slot()
+                && group.read(|state| namespace::head(state, id)).is_ok_and(|head| head.owner == owner)
         };
-        let (is_due, mounts) = self.server.read_newest(&group, read).await?;
-        if !is_due {
-            return Ok(None);
-        }
-        for (folder, path) in mounts {
-            // A drive that is still theirs would go to the trash with its mount.
-            if self.owner_of(folder).await?.is_none_or(|other| other != owner) {
-                self.note_lost(&login, folder, Some(path.clone())).await?;
-                match self.unmount(home, folder, &path).await {
-                    Err(e) if !e.is_transient() => warn!(%login, %folder, "a dead mount is handed over: {e}"),
-                    done => done?,
-                }
+        let (mut names, mut after) = (Vec::new(), None);
+        loop {
+            let (dir, limit) = (DirRef::Path(Path::root()), BATCH_OP_COUNT_MAX as u32);
+            let list = ListDir {
+                view: newest(home),
+                dir,
+                order: Default::default(),
+                descending: false,
+                after,
+                limit,
+            };
+            let page = self.server.ask_slot(home.slot(), &list).await?;
+            let own =
+                page.entries.into_iter().filter(|it| it.name != HIDDEN_DIR && it.mount().is_none_or(is_own));
+            names.extend(own.map(|entry| entry.name));
+            after = page.next;
+            if after.is_none() {
+                break;
             }
         }
-        Box::pin(catalog.give(caller, home, heir)).await?;
-        Ok(Some(home))
-    }
-
-    async fn owner_of(&self, namespace: NamespaceId) -> Result<Option<String>> {
-        match self.server.ask_slot(namespace.slot(), &ListAccess { namespace }).await {
-            Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),
-            found => Ok(Some(found?.owner)),
+        // An earlier attempt may have made the folder, and an earlier hand-over may have left its mount.
+        for number in 1..=PLACE_TRY_COUNT_MAX {
+            let path = numbered_path(&format!("Files of {login}"), number)?;
+            match self.find(home, &path).await? {
+                Some(entry) if !entry.is_dir() && entry.mount().is_some_and(is_own) && names.len() == 1 => {
+                    return Ok(entry.mount());
+                }
+                Some(entry) if !entry.is_dir() => {}
+                _ => drop(target.get_or_insert(path)),
+            }
+            if target.is_some() {
+                break;
+            }
         }
+        let Some(target) = target.filter(|_| !names.is_empty()) else { return Ok(None) };
+        let mut ops = vec![Op::Mkdir { path: target.clone(), parents: true, attributes: self.attributes() }];
+        for name in names {
+            let (name, expect, replace) = (Name::parse(&name)?, Expect::Any, Expect::Absent);
+            let (source, moved) = (Path::root().join(name.clone())?, target.join(name)?);
+            ops.extend((source != target).then_some(Op::Rename { source, expect, target: moved, replace }));
+        }
+        for ops in ops.chunks(BATCH_OP_COUNT_MAX) {
+            self.write(home, ops.to_vec()).await?;
+        }
+        self.make_shared(home, target).await.map(Some)
     }
 
     pub(super) async fn offer_folder(&self, caller: &Caller, request: OfferFolder) -> Result<()> {
@@ -263,8 +272,18 @@ impl Teams {
     async fn tidy(&self, person: &PersonRecord, found: &Affiliation) -> Result<bool> {
         let (server, login, home) = (&*self.server, &person.info.login, person.info.home);
         let name = login.clone();
-        let read =
-            move |state: &State| Ok((received_mounts(state, home)?, namespace::marks(state, &name)?.lost));
+        // A mount inside a shared folder is there for its other members too.
+        let read = move |state: &State| {
+            let mut mounts = Vec::new();
+            for (folder, path) in namespace::direct_mounts(state, &[home])?.remove(&home).unwrap_or_default()
+            {
+                // One that lies here would go to the trash with its mount.
+                if folder.slot() != home.slot() || !namespace::is_nested_in(state, folder, home)? {
+                    mounts.push((folder, path));
+                }
+            }
+            Ok((mounts, namespace::marks(state, &name)?.lost))
+        };
         let (mounts, mut former) =
             server.read_newest(&server.group(server.partition_of(home))?, read).await?;
         former.retain(|(folder, _)| found.offers.contains(folder));
@@ -315,12 +334,7 @@ impl Teams {
     }
 
     async fn place_one(&self, login: &Login, home: NamespaceId, folder: NamespaceId) -> Result<()> {
-        match self.server.ask_slot(folder.slot(), &FetchTeam(folder)).await {
-            // It is placed if it is restored.
-            Ok(Some(team)) if matches!(team.state, TeamState::Deleted(_)) => return Ok(()),
-            Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => self.mount_once(home, folder, None).await?,
-        }
+        self.mount_once(home, folder, None).await?;
         let by = Actor { who: format!("user/{login}"), from: None };
         self.commit(by, OrganisationChange::Profile(login.clone(), ProfileEdit::Placed(folder))).await
     }
@@ -349,16 +363,10 @@ impl Teams {
         let inode = self.server.ask_slot(slot, &FetchNamespace { view }).await?.root;
         let name = self.server.ask_slot(slot, &Locate { view, inode }).await?.name;
         let name = if name.is_empty() { format!("Folder {folder}") } else { name };
-        let path = self.free_path(home, (&Path::root(), Path::root()), &name).await?;
-        self.mount_at(home, folder, path).await
-    }
-
-    /// Where an entry of a folder goes when it gets this name.
-    async fn free_path(&self, home: NamespaceId, (own, above): (&Path, Path), name: &str) -> Result<Path> {
         for number in 1..=PLACE_TRY_COUNT_MAX {
-            let path = above.concat(&numbered_path(name, number)?)?;
-            if path == *own || self.find(home, &path).await?.is_none() {
-                return Ok(path);
+            let path = numbered_path(&name, number)?;
+            if self.find(home, &path).await?.is_none() {
+                return self.mount_at(home, folder, path).await;
             }
         }
         Err(Error::exists(format!("{name} is taken, also with a number")))
@@ -370,18 +378,6 @@ impl Teams {
             Op::CommitVersion { path, expect: Expect::Absent, content, attributes: self.attributes() };
         self.write(home, vec![commit]).await.map(drop)
     }
-}
-
-/// The mounts in a home of folders that lie elsewhere. One inside a shared folder is there for its other members too.
-fn received_mounts(state: &State, home: NamespaceId) -> Result<Vec<(NamespaceId, Path)>> {
-    let mut mounts = Vec::new();
-    for (folder, path) in namespace::direct_mounts(state, &[home])?.remove(&home).unwrap_or_default() {
-        // One that lies here would go to the trash with its mount.
-        if folder.slot() != home.slot() || !namespace::is_nested_in(state, folder, home)? {
-            mounts.push((folder, path));
-        }
-    }
-    Ok(mounts)
 }
 
 fn numbered_path(name: &str, number: u64) -> Result<Path> {

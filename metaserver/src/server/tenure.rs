@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use access::{Action, authorize};
 use net::Caller;
 use proto::links::{FetchTenures, LinkTarget, TenureQuestion};
-use proto::shares::AccessRole;
 use raft::State;
 use tree::namespace::{self, ReachJudge, ReachPurpose};
 use types::{Error, ErrorKind, Login, Millis, NamespaceId, Principal, Result, Slot};
@@ -88,7 +87,7 @@ pub(super) async fn fetch_tenures(
             let who = Principal::User(login.clone());
             known.get(&who).cloned().unwrap_or_else(|| proto::sharing::Accessor::of(who, []))
         };
-        let answer = |TenureQuestion { manager, target, created, recipient, is_for_link }| {
+        let answer = |TenureQuestion { manager, target, created, recipient }| {
             if let Some(login) = &recipient
                 && (ReachJudge { state, who: &accessor(login), now }).has_left(
                     target.inode,
@@ -98,11 +97,8 @@ pub(super) async fn fetch_tenures(
             {
                 return Ok(None);
             }
-            let purpose = match is_for_link && target.role == AccessRole::Viewer {
-                true => ReachPurpose::Linking(created),
-                false => ReachPurpose::Management(created),
-            };
-            let reach = ReachJudge { state, who: &accessor(&manager), now };
+            let (reach, purpose) =
+                (ReachJudge { state, who: &accessor(&manager), now }, ReachPurpose::Management(created));
             match target.is_file && target.inode.slot() == slot {
                 true => reach.since(target.inode, target.namespace, purpose),
                 false => reach.since_in(target.namespace, purpose),

@@ -27,7 +27,6 @@ mod links;
 mod mail;
 mod malformed;
 mod metadata;
-mod moves;
 mod objects;
 mod organisation;
 mod people;

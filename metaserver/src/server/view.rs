@@ -9,10 +9,8 @@ use access::{Action, NamespaceFacts, Privilege, authorize, principals};
 use env::mutant::Mutant;
 use env::time::Instant;
 use net::Caller;
-use proto::Method;
 use proto::namespace::{Freshness, View};
 use proto::shares::AccessGrant;
-use proto::teams::TeamState;
 use raft::{Group, State};
 use tokio::sync::watch;
 use tree::namespace::{self, Head, ReachJudge, TrashedRow, Veil};
@@ -124,12 +122,6 @@ impl Metaserver {
             permit(state, &who, namespace, &head, privilege, now)?.allowed.map(|()| head)
         };
         self.read_newest(&group, read).await
-    }
-
-    /// Refuses an archived team folder, for changes that need no right to edit it.
-    pub(super) async fn refuse_if_archived(&self, namespace: NamespaceId) -> Result<()> {
-        let group = self.group(self.partition_of(namespace))?;
-        self.read_newest(&group, move |state| check_unarchived(state, namespace)?).await
     }
 
     /// The head of a namespace that an administrator acts on. It shows them nothing inside.
@@ -284,48 +276,8 @@ pub(super) struct Permit {
     pub is_shared: bool,
 }
 
-/// Authorizes a caller against a state. Nobody changes an archived team folder, not even a node.
+/// Authorizes a caller against a state.
 pub(super) fn permit(
-    state: &dyn kv::Read,
-    caller: &Caller,
-    namespace: NamespaceId,
-    head: &Head,
-    privilege: Privilege,
-    now: Millis,
-) -> Result<Permit> {
-    let mut permit = permit_by_role(state, caller, namespace, head, privilege, now)?;
-    if permit.allowed.is_ok() && matches!(privilege, Privilege::Comment | Privilege::Add | Privilege::Edit) {
-        permit.allowed = check_unarchived(state, namespace)?;
-    }
-    Ok(permit)
-}
-
-/// The inner error says that a namespace is part of an archived team folder.
-pub(super) fn check_unarchived(state: &dyn kv::Read, namespace: NamespaceId) -> Result<Result<()>> {
-    Ok(match namespace::find_team(state, namespace)? {
-        Some((_, team)) if team.state == TeamState::Archived => Err(Error::denied(
-            "this team folder is archived, so nothing in it can change: ask an administrator",
-        )
-        .because(types::reason::team_archived())),
-        _ => Ok(()),
-    })
-}
-
-/// Whether a namespace belongs to a team whose editors may have view links.
-pub(super) fn has_editor_links(state: &dyn kv::Read, namespace: NamespaceId) -> Result<bool> {
-    Ok(namespace::find_team(state, namespace)?.is_some_and(|(_, team)| team.editor_links.is_some()))
-}
-
-/// Whether the caller may make a view link to what is in a namespace.
-pub(super) fn may_link(state: &dyn kv::Read, caller: &Caller, id: NamespaceId, now: Millis) -> Result<bool> {
-    let is_member = link_of(caller).is_none()
-        && authorize(caller.who(), Action::Ask(Method::CreateLink)).is_ok()
-        && has_editor_links(state, id)?;
-    Ok(may(state, caller, id, Privilege::Manage, now)?
-        || (is_member && may(state, caller, id, Privilege::Edit, now)?))
-}
-
-fn permit_by_role(
     state: &dyn kv::Read,
     caller: &Caller,
     namespace: NamespaceId,
@@ -336,10 +288,8 @@ fn permit_by_role(
     if let Some(trashed) = namespace::trashed(state, namespace)? {
         return permit_in_trash(state, caller, (namespace, head), &trashed, privilege, now);
     }
-    let has_editor_links = link_of(caller).is_some() && has_editor_links(state, namespace)?;
     let decide = |owner: &str, grants: &[AccessGrant], above: &[NamespaceId]| {
-        let facts =
-            NamespaceFacts { namespace, owner, tenant: head.tenant, grants, above, now, has_editor_links };
+        let facts = NamespaceFacts { namespace, owner, tenant: head.tenant, grants, above, now };
         authorize(caller.who(), Action::UseNamespace(privilege, facts))
     };
     let own = decide(&head.owner, &[], &[]);
@@ -400,15 +350,8 @@ fn permit_in_trash(
         );
         return Ok(Permit { allowed: Err(deleted), is_shared: false });
     }
-    let facts = NamespaceFacts {
-        namespace,
-        owner: &head.owner,
-        tenant: head.tenant,
-        grants: &[],
-        above: &[],
-        now,
-        has_editor_links: false,
-    };
+    let facts =
+        NamespaceFacts { namespace, owner: &head.owner, tenant: head.tenant, grants: &[], above: &[], now };
     if authorize(caller.who(), Action::UseNamespace(privilege, facts)).is_ok() {
         return Ok(Permit { allowed: Ok(()), is_shared: false });
     }

@@ -12,8 +12,7 @@ use proto::documents::{Checkpoint, SaveDocument, SaveStep};
 use proto::drive::WriteTogether;
 use proto::import::{IMPORT_AUTHOR, Imported, NoteChange};
 use proto::locks::LockOp;
-use proto::moves::MoveCommand;
-use proto::namespace::{Expect, Mode, NewContent, Op, WriteNamespace, Written, mounted};
+use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
 use proto::replication::Coverage;
 use proto::seal::Receipt;
 use proto::seen::{ConfirmAccess, Seen, WriteSeen};
@@ -40,7 +39,7 @@ use super::revocations::Revoker;
 use super::served::served;
 use super::uncommitted::PlannedSettlements;
 use super::view;
-use super::{accessors, arrivals, lapsed_locks, seats, seen, typing};
+use super::{accessors, lapsed_locks, seen, typing};
 use crate::bursts::Act;
 
 /// A write that may be proposed.
@@ -51,35 +50,6 @@ struct Prepared {
     is_deposit: bool,
     observed: Observed,
     settlements: PlannedSettlements,
-}
-
-/// What a write may leave to do once it is committed.
-struct Sequel {
-    /// For each operation, whether it makes a shared folder.
-    are_shares: Vec<bool>,
-    /// It may take a mount to the trash or bring one back.
-    rearranges: bool,
-    /// The targets of the mounts that it makes.
-    mounted: Vec<NamespaceId>,
-}
-
-impl Sequel {
-    fn of(write: &WriteNamespace) -> Self {
-        let is_share = |op: &Op| matches!(op, Op::Share { .. } | Op::Split { .. } | Op::MkdirClosed { .. });
-        let rearranges = |op: &Op| {
-            matches!(op, Op::Remove { .. } | Op::Rename { .. } | Op::MoveFrom { .. })
-                || matches!(op, Op::Undelete { .. } | Op::RestoreRemoved { .. })
-        };
-        let target = |op: &Op| match op {
-            Op::CommitVersion { content: NewContent::Symlink { target }, .. } => mounted(target),
-            _ => None,
-        };
-        Self {
-            are_shares: write.ops.iter().map(is_share).collect(),
-            rearranges: write.ops.iter().any(rearranges),
-            mounted: write.ops.iter().filter_map(target).collect(),
-        }
-    }
 }
 
 /// Turns a batch of operations into a command.
@@ -119,30 +89,18 @@ impl Writer {
         let Prepared { write, owner, is_deposit, observed, settlements } =
             self.prepare(caller, write, seen).await?;
         let is_judged = names_past_or_place(&write);
-        let (namespace, more, sequel) = (write.namespace, added_bytes(&write.ops), Sequel::of(&write));
+        let (namespace, more, shares) = (write.namespace, added_bytes(&write.ops), are_shares(&write));
         let author = author(caller);
-        let job = match write.ops.last() {
-            Some(Op::MoveFrom { .. }) => Box::pin(arrivals::job_of(&self.server, caller, &write)).await?,
-            _ => None,
+        let command = match is_deposit {
+            true => NamespaceCommand::Deposit { author, write },
+            false => NamespaceCommand::Write { author, write },
         };
-        let written: Written = match job {
-            Some(start) => {
-                let open = arrivals::command((namespace, start.1), MoveCommand::Open(author, write));
-                Box::pin(arrivals::carry_out(&self.server, of_caller(caller, open, true, seen), start))
-                    .await?
-            }
-            None => {
-                let command = match is_deposit {
-                    true => NamespaceCommand::Deposit { author, write },
-                    false => NamespaceCommand::Write { author, write },
-                };
-                let command = of_caller(caller, command, is_judged, seen);
-                self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?
-            }
-        };
+        let command = of_caller(caller, command, is_judged, seen);
+        let written: Written =
+            self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?;
         self.quotas.uploads.settle(&owner, settlements, &written);
         self.alarms.observe(caller, observed, &written);
-        self.finish(namespace, &written, sequel).await?;
+        self.finish(namespace, &written, shares).await?;
         tracing::trace!(target: "commit", "answered");
         Ok(written)
     }
@@ -170,7 +128,7 @@ impl Writer {
         }
         let owner = owners.pop_first().filter(|_| owners.is_empty()).ok_or_else(apart)?;
         let more = writes.iter().map(|write| added_bytes(&write.ops)).fold(0, u64::saturating_add);
-        let parts = Vec::from_iter(writes.iter().map(|write| (write.namespace, Sequel::of(write))));
+        let parts = Vec::from_iter(writes.iter().map(|write| (write.namespace, are_shares(write))));
         let is_judged = writes.iter().any(names_past_or_place);
         let command = NamespaceCommand::WriteTogether { author: author(caller), writes };
         let command = of_caller(caller, command, is_judged, None);
@@ -179,8 +137,8 @@ impl Writer {
             self.quotas.uploads.settle(&owner, settlements, written);
             self.alarms.observe(caller, observed, written);
         }
-        for ((namespace, sequel), written) in parts.into_iter().zip(&written) {
-            self.finish(namespace, written, sequel).await?;
+        for ((namespace, shares), written) in parts.into_iter().zip(&written) {
+            self.finish(namespace, written, shares).await?;
         }
         Ok(written)
     }
@@ -193,15 +151,14 @@ impl Writer {
         head: Head,
         write: WriteNamespace,
     ) -> Result<Imported> {
-        let (namespace, more, sequel) = (write.namespace, uploaded_bytes(&write.ops), Sequel::of(&write));
+        let (namespace, more, shares) = (write.namespace, uploaded_bytes(&write.ops), are_shares(&write));
         let group = self.server.group(self.server.partition_of(namespace))?;
-        group.read(|state| view::check_unarchived(state, namespace)?)?;
         let write = self.prepare_permitted(&group, &head, write).await?;
         let write = NamespaceCommand::Write { author: format!("{IMPORT_AUTHOR}{}", caller.identity), write };
         let command = NamespaceCommand::Import(home, notes, Box::new(write));
         let written: Written =
             self.quotas.propose_with_quota(home.slot(), &head.owner, more, command).await?;
-        self.finish(namespace, &written, sequel).await?;
+        self.finish(namespace, &written, shares).await?;
         Ok(written.results)
     }
 
@@ -311,18 +268,12 @@ impl Writer {
     }
 
     /// Returns once no replica lets anyone into a shared folder that the write has deleted or moved.
-    async fn finish(&self, namespace: NamespaceId, written: &Written, sequel: Sequel) -> Result<()> {
+    async fn finish(&self, namespace: NamespaceId, written: &Written, are_shares: Vec<bool>) -> Result<()> {
         let partition = self.server.partition_of(namespace);
-        let mut done = written.results.iter().zip(sequel.are_shares);
+        let mut done = written.results.iter().zip(are_shares);
         if done.any(|(done, is_share)| !is_share && done.as_ref().is_ok_and(|done| done.namespace.is_some()))
         {
             self.revoker.fence_replicas(partition).await?;
-        }
-        if sequel.rearranges {
-            Box::pin(seats::tell_drives(&self.server, namespace.slot())).await?;
-        }
-        for drive in sequel.mounted {
-            Box::pin(seats::offer_seat(&self.server, drive)).await;
         }
         self.load.count_commits(namespace.slot(), written.results.len() as u32);
         Ok(())
@@ -341,22 +292,8 @@ impl Writer {
         let query = |state: &State| {
             let state = &served(state);
             let head = namespace::head(state, namespace)?;
-            // A link to a folder makes that a shared one, which changes no file.
-            let is_sharing =
-                privilege == Privilege::Manage && write.ops.iter().all(|op| matches!(op, Op::Share { .. }));
-            let is_for_link = is_sharing && view::may_link(state, caller, namespace, now)?;
-            let permit = view::permit(
-                state,
-                caller,
-                namespace,
-                &head,
-                if is_for_link { Privilege::See } else { privilege },
-                now,
-            )?;
+            let permit = view::permit(state, caller, namespace, &head, privilege, now)?;
             permit.allowed?;
-            if matches!(privilege, Privilege::Manage | Privilege::Own) && !is_sharing {
-                view::check_unarchived(state, namespace)??;
-            }
             if seen.is_some() {
                 seen::confirm(state, caller, ConfirmAccess { namespace, seen }, now)?;
             }
@@ -369,14 +306,13 @@ impl Writer {
             let mut is_shared = permit.is_shared;
             for op in &write.ops {
                 link_of(caller).map_or(Ok(()), |link| guests::check_change(state, (link, namespace), op))?;
-                // A source in another slot is judged there.
+                // The state machine refuses a source in another slot.
                 if let Op::MoveFrom { from, .. } = op
                     && from.slot() == namespace.slot()
                 {
                     let source =
                         view::permit(state, caller, *from, &namespace::head(state, *from)?, privilege, now)?;
                     source.allowed?;
-                    view::check_unarchived(state, *from)??;
                     is_shared |= source.is_shared;
                 }
             }
@@ -446,7 +382,7 @@ impl Writer {
 }
 
 /// Lets the journal remember the caller's device. If `is_judged`, the command reaches only what the caller does.
-pub(super) fn of_caller(
+fn of_caller(
     caller: &Caller,
     command: NamespaceCommand,
     is_judged: bool,
@@ -463,6 +399,14 @@ pub(super) fn of_caller(
 /// False if a write only adds folders and versions, which needs neither the past nor a closed folder.
 fn names_past_or_place(write: &WriteNamespace) -> bool {
     !write.ops.iter().all(|op| matches!(op, Op::Mkdir { .. } | Op::CommitVersion { .. }))
+}
+
+fn are_shares(write: &WriteNamespace) -> Vec<bool> {
+    write
+        .ops
+        .iter()
+        .map(|op| matches!(op, Op::Share { .. } | Op::Split { .. } | Op::MkdirClosed { .. }))
+        .collect()
 }
 
 fn uploaded_bytes(ops: &[Op]) -> u64 {

@@ -125,7 +125,7 @@ pub struct App {
 
 impl App {
     pub(crate) fn new(config: Config) -> Self {
-        let sessions = SessionCache::new(config.cluster.clone(), config.secret.clone());
+        let sessions = SessionCache::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
         let live = Arc::new(Semaphore::new(socket_count(LIVE_CLIENT_COUNT_MAX)));
         let limiter = ConcurrencyLimiter::new(config.counters.clone());

@@ -6,7 +6,6 @@ mod objects;
 mod plan;
 mod settings;
 mod state;
-mod strangers;
 mod walk;
 
 use backup::BucketReader;
@@ -16,10 +15,9 @@ use proto::accounts::AccountState;
 use proto::buckets::BucketInfo;
 use proto::imported_objects::IMPORTED_FROM;
 use proto::objects::BucketChange;
-use types::{Error, ErrorKind, Login, NamespaceName, Principal, Result, TenantId};
+use types::{Error, ErrorKind, Login, NamespaceName, Principal, Result, TenantId, printable};
 
 use self::state::BucketPass;
-use crate::destination;
 use crate::home::Home;
 use crate::ledger::Ledger;
 use crate::limits::OBJECTS_IN_FLIGHT;
@@ -30,8 +28,11 @@ pub async fn import(pass: &Pass, name: &NamespaceName, prefix: &str) -> Result<(
     let [user] = &pass.options.users[..] else {
         return Err(Error::invalid("a bucket goes to one account or service account: name it with --user"));
     };
-    let account = destination::account(pass, user).await?;
-    let (owner, source) = (account.login.clone(), pass.contents.bucket(name.as_str())?);
+    let missing = || {
+        Error::not_found(format!("there is no account {}: see `cloudsync admin user list`", printable(user)))
+    };
+    let owner = pass.cluster.find_named(user).await?.ok_or_else(missing)?;
+    let (account, source) = (pass.cluster.fetch_account(&owner).await?, pass.contents.bucket(name.as_str())?);
     if account.tenant != TenantId::FIRST {
         return Err(Error::invalid("a bucket can only go to an account of the first tenant"));
     }
@@ -46,15 +47,11 @@ pub async fn import(pass: &Pass, name: &NamespaceName, prefix: &str) -> Result<(
     let (probe, differs, leftovers) = Default::default();
     let bucket = &BucketPass { pass, name, prefix, source, owner, home, probe, differs, leftovers };
     let (last, is_lockable) = settings::carry_first(bucket).boxed().await?;
-    let keys = walk::keys(bucket, false);
+    let keys = walk::keys(bucket);
     let work = keys
         .try_for_each_concurrent(OBJECTS_IN_FLIGHT, |key| objects::import(bucket, key, is_lockable).boxed());
     try_join(work.boxed(), walk::measure(bucket).boxed()).await?;
     objects::remove_leftovers(bucket, is_empty).boxed().await?;
-    if pass.verifies() && bucket.source.lists_versions(prefix).await? {
-        let compare = |key| objects::compare_current(bucket, key).boxed();
-        walk::keys(bucket, true).try_for_each_concurrent(OBJECTS_IN_FLIGHT, compare).boxed().await?;
-    }
     settings::carry_last(bucket, last).boxed().await
 }
 

@@ -1,7 +1,6 @@
 //! Reads the bytes of a version, and fails before their end unless they are what the source says.
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::path::{Component, Path as LocalPath, PathBuf};
 use std::sync::{Arc, Mutex};
 
@@ -63,8 +62,7 @@ impl Contents {
             version.objects.iter().flatten().next().map(printable).or(version.path.as_ref().map(printable));
         checked(
             pieces,
-            // A mount may not know a file's size before it has been read.
-            version.size..=if version.found.is_some() { u64::MAX } else { version.size },
+            version.size,
             version.sha256.as_deref().map(|sum| (Hasher::Sha256(Sha256::new()), sum)),
             name,
         )
@@ -79,7 +77,7 @@ impl Contents {
         is_md5: bool,
     ) -> Pieces<'a> {
         let pieces = read_ranges(bucket.clone(), name, Some(etag.clone()));
-        checked(pieces, *size..=*size, is_md5.then(|| (Hasher::Md5(Md5::new()), etag.as_str())), None)
+        checked(pieces, *size, is_md5.then(|| (Hasher::Md5(Md5::new()), etag.as_str())), None)
     }
 
     fn read_file(&self, path: &LocalPath, listed: Option<Nanos>) -> Pieces<'static> {
@@ -91,8 +89,8 @@ impl Contents {
                 let Some(open) = open else { return Ok(None) };
                 let read = move || {
                     let mut file = open.map_or_else(|| LocalFile::open(&*disk, &base, &path, listed), Ok)?;
-                    let (piece, has_ended) = file.read()?;
-                    Ok(Some((piece, (!has_ended).then_some(Some(file)))))
+                    let piece = file.read()?;
+                    Ok(Some((piece, (file.offset < file.size).then_some(Some(file)))))
                 };
                 blocking(read).await
             }
@@ -148,21 +146,14 @@ impl LocalFile {
         }
     }
 
-    /// The next piece, and whether the file has ended. Only a read that gives nothing shows that.
-    fn read(&mut self) -> Result<(Bytes, bool)> {
-        let expected = self.size.checked_sub(self.offset).map_or(u64::MAX, |left| left.saturating_add(1));
-        let (wanted, mut piece, mut has_ended) =
-            (expected.min(READ_SIZE as u64) as usize, BytesMut::new(), false);
-        while piece.len() < wanted && !has_ended {
-            let missing = wanted - piece.len();
-            let count = self.file.read_append(&mut piece, missing, self.offset)?;
-            self.offset += count as u64;
-            has_ended = count == 0;
-        }
+    fn read(&mut self) -> Result<Bytes> {
+        let (size, mut piece) = ((self.size - self.offset).min(READ_SIZE as u64), BytesMut::new());
+        let read = self.file.read_append_exact(&mut piece, size as usize, self.offset);
+        self.offset += size;
         if self.file.metadata().map(|now| (now.size, now.modified))? != (self.size, self.modified) {
             return Err(changed());
         }
-        Ok((piece.freeze(), has_ended))
+        Ok(read.map(|()| piece.freeze())?)
     }
 }
 
@@ -213,12 +204,11 @@ impl Hasher {
 /// `sum` has the checksum that the source gives, and `place` says where the content is.
 fn checked<'a>(
     pieces: Pieces<'a>,
-    sizes: RangeInclusive<u64>,
+    whole: u64,
     sum: Option<(Hasher, &'a str)>,
     place: Option<String>,
 ) -> Pieces<'a> {
     type State<'a> = (Pieces<'a>, u64, Option<(Hasher, &'a str)>, Option<String>);
-    let (whole, most) = sizes.into_inner();
     let next = move |(mut pieces, size, mut sum, place): State<'a>| async move {
         let piece = pieces.try_next().await?;
         let size = size + piece.as_ref().map_or(0, |piece| piece.len() as u64);
@@ -226,7 +216,7 @@ fn checked<'a>(
             let error = Error::corrupt(format!("its content {what}: repair it, or leave this version out"));
             place.iter().fold(error, Error::context)
         };
-        if size > most || (piece.is_none() && size < whole) {
+        if size > whole || (piece.is_none() && size < whole) {
             return Err(altered(format!("does not have {whole} bytes")));
         }
         if let Some(piece) = piece {

@@ -8,10 +8,10 @@ use chunk::manifest::content_root;
 use futures::FutureExt;
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use proto::import::{ImportNote, ImportStep, NoteChange, Provenance, Whereabouts};
+use proto::import::{ImportNote, ImportStep, NoteChange, Provenance};
 use proto::namespace::{Expect, Kind, NewContent, Op};
 use types::limits::INLINE_SIZE_MAX;
-use types::{Error, InodeId, NamespaceId, Path, Result};
+use types::{InodeId, NamespaceId, Path, Result};
 
 use crate::home::Home;
 use crate::keys::NoteKind;
@@ -58,7 +58,7 @@ pub async fn locate<'a>(
             new.retain(|id| !known.contains_key(&pass.key(NoteKind::File, id)));
             known.extend(earlier::look_up(home, new).await?);
             let known = Arc::new(known);
-            Ok::<_, Error>(Vec::from_iter(files.into_iter().map(|file| (home, file, known.clone()))))
+            Ok::<_, types::Error>(Vec::from_iter(files.into_iter().map(|file| (home, file, known.clone()))))
         });
     }
     Ok(try_join_all(lookups).await?.into_iter().flatten().collect())
@@ -92,13 +92,6 @@ async fn import_located(
     pass.tolerate(&subject, outcome).map(drop)
 }
 
-fn exposed() -> Error {
-    Error::denied(
-        "it is private in the source, and its folder's members would read it here: name it with --open or --exclude, \
-         or move it into a private folder",
-    )
-}
-
 /// One file on its way.
 struct Transfer<'a> {
     item: &'a Item<'a>,
@@ -111,11 +104,7 @@ impl Transfer<'_> {
         let note = known.as_ref().map(|known| known.note);
         let left = pending(&file.versions, note.as_ref());
         let parent = self.item.parent.clone()?;
-        // A file is followed only with its folder.
-        let here =
-            known.as_ref().and_then(|it| it.here.clone()).filter(|it| !self.item.has_left_for_team(it));
-        let is_exposed = file.is_private && self.item.is_among_members();
-        let (note, here) = match (parent, note, here) {
+        let (note, here) = match (parent, note, known.as_ref().and_then(|known| known.here.clone())) {
             (Err(FolderState::Failed), ..) => {
                 pass.report().add(Count::Skipped, 1);
                 return Ok(());
@@ -136,7 +125,6 @@ impl Transfer<'_> {
                 Some(settled) => settled,
                 None => return Ok(()),
             },
-            (_, None, _) if is_exposed => return Err(exposed()),
             (_, None, _) if self.item.home.lacks_room() => {
                 pass.report().add(Count::Skipped, 1);
                 return Ok(());
@@ -145,11 +133,11 @@ impl Transfer<'_> {
             (_, None, _) => {
                 self.item.path_length()?;
                 pass.count(Count::Files, subject, "this file is missing");
-                left.iter().for_each(|version| self.count(version.size));
+                left.iter().for_each(|version| self.count(version));
                 return Ok(());
             }
         };
-        if !pass.source.is_directory() && !self.item.home.own.has_history(note.history) {
+        if pass.source.directory_name().is_none() && !self.item.home.own.has_history(note.history) {
             let kind = if pass.verifies() { FindingKind::Differs } else { FindingKind::Adapted };
             pass.note(kind, subject, "it has a version here that the source no longer has");
         }
@@ -169,32 +157,17 @@ impl Transfer<'_> {
                 return Box::pin(verify::file(self.item, self.people, &file.versions, &here)).await;
             }
             ([], true) => pass.report().add(Count::Unchanged, 1),
-            ([.., newest], false) => return Box::pin(self.reconcile(note, &here, newest)).await,
-            (_, true) if is_exposed => return Err(exposed()),
+            (_, false) => pass
+                .keep(subject, "it was changed both here and in the source, whose new content was left out"),
             (_, true) if self.item.home.lacks_room() => pass.report().add(Count::Skipped, 1),
             (_, true) if pass.applies() => {
-                return self.append((here.namespace, &here.path), (note, here.inode), left).await;
+                return self.append((here.namespace, &here.path), note, left).await;
             }
             (_, true) => {
-                pass.lacks(subject, "it lacks the source's newest version");
-                left.iter().for_each(|version| self.count(version.size));
+                pass.differs(subject, "it lacks the source's newest version");
+                left.iter().for_each(|version| self.count(version));
             }
         }
-        Ok(())
-    }
-
-    /// For a file that both sides have changed. In a directory they agree again once their content is the same.
-    async fn reconcile(&self, note: ImportNote, here: &Whereabouts, newest: &SourceVersion) -> Result<()> {
-        let Item { pass, home, key, subject, .. } = self.item;
-        if !pass.source.is_directory() || verify::root_of_version(pass, newest).await? != here.content_root {
-            pass.keep(subject, "it was changed both here and in the source, whose new content was left out");
-            return Ok(());
-        }
-        if pass.applies() {
-            let after = ImportNote { version: here.version, ..self.with_version(note, newest) };
-            home.take(ImportStep::Note(noted(*key, Some(note), Some(after)))).await?;
-        }
-        pass.report().add(Count::Unchanged, 1);
         Ok(())
     }
 
@@ -216,7 +189,7 @@ impl Transfer<'_> {
                 };
             item.pass.report().add(Count::Files, 1);
             item.arrived(&path);
-            return self.append((parent.namespace, &path), (note, InodeId(note.id)), rest).await;
+            return self.append((parent.namespace, &path), note, rest).await;
         }
         unreachable!("the names end with an error")
     }
@@ -230,7 +203,9 @@ impl Transfer<'_> {
         content: &NewContent,
     ) -> Result<bool> {
         let Item { pass, home, key, name, .. } = self.item;
-        if !pass.source.is_directory() || path.names().last().is_none_or(|last| last.as_str() != *name) {
+        if pass.source.directory_name().is_none()
+            || path.names().last().is_none_or(|last| last.as_str() != *name)
+        {
             return Ok(false);
         }
         let is_same = |entry: &proto::namespace::Entry| match content {
@@ -253,13 +228,11 @@ impl Transfer<'_> {
     async fn append(
         &self,
         place: (NamespaceId, &Path),
-        (mut note, inode): (ImportNote, InodeId),
+        mut note: ImportNote,
         versions: &[SourceVersion],
     ) -> Result<()> {
         for version in versions {
-            // A move to another drive gives a file another id.
-            let present = ImportNote { id: inode.0, ..note };
-            note = self.commit(place, (Some(note), present), version, self.store(version).await?).await?;
+            note = self.commit(place, (Some(note), note), version, self.store(version).await?).await?;
         }
         Ok(())
     }
@@ -287,12 +260,10 @@ impl Transfer<'_> {
         content: NewContent,
     ) -> Result<ImportNote> {
         let Item { pass, home, key, .. } = self.item;
-        let expect =
-            if before.is_some() { Expect::Version(InodeId(note.id), note.version) } else { Expect::Absent };
-        let length = if let NewContent::File { manifest, .. } = &content { manifest.size } else { 0 };
+        let expect = before.map_or(Expect::Absent, |note| Expect::Version(InodeId(note.id), note.version));
         let size = match &content {
             NewContent::File { receipts, .. } if !receipts.is_empty() => 2 * size_of_val(&receipts[..]),
-            _ => length.min(INLINE_SIZE_MAX as u64) as usize,
+            _ => version.size.min(INLINE_SIZE_MAX as u64) as usize,
         };
         let op = Op::CommitVersion { path: path.clone(), expect, content, attributes: version.attributes() };
         let (author, after) = (self.people.author(version.author.as_ref()), self.with_version(note, version));
@@ -300,7 +271,7 @@ impl Transfer<'_> {
             Some(Provenance { author, saved: version.time.0.min(pass.now()), version_name: None });
         let change = NoteChange { provenance, ..noted(*key, before, Some(after)) };
         let done = home.write(namespace, op, Some(change), size + path.to_string().len()).await?;
-        self.count(length);
+        self.count(version);
         Ok(ImportNote { id: done.inode.0, version: done.version.unwrap_or_default(), ..after })
     }
 
@@ -309,9 +280,9 @@ impl Transfer<'_> {
         ImportNote { state: version.stamp(), saved: version.time.0, history, ..note }
     }
 
-    fn count(&self, size: u64) {
+    fn count(&self, version: &SourceVersion) {
         let mut report = self.item.pass.report();
         report.add(Count::Versions, 1);
-        report.add(Count::Bytes, size);
+        report.add(Count::Bytes, version.size);
     }
 }

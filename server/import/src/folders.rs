@@ -1,13 +1,11 @@
 //! Makes and moves an account's folders, from the top down.
 
-use std::collections::BTreeMap;
-
 use futures::future::try_join_all;
 use proto::import::{ImportNote, ImportedItem};
 use proto::namespace::{Attributes, Op};
-use types::{Error, Result};
+use types::Result;
 
-use crate::closing::{close, name_private};
+use crate::closing::close;
 use crate::home::Home;
 use crate::keys::NoteKind;
 use crate::ledger::{Notes, noted};
@@ -20,7 +18,6 @@ use crate::report::{Count, FindingKind};
 
 pub async fn import(pass: &Pass, home: &Home) -> Result<()> {
     let (all, closed) = (&home.own.folders, &home.notes(NoteKind::Closed, |_| true).await?);
-    let uses = &uses(home).await?;
     let (levels, circling) = levels(all.iter().map(|(_, folder)| folder));
     let set = |folder: &Folder, state| {
         _ = home.folders.lock().expect("lock poisoned").insert(folder.id.clone(), state)
@@ -38,7 +35,7 @@ pub async fn import(pass: &Pass, home: &Home) -> Result<()> {
             let item = Item::new((pass, home), (subject, &folder.name), ids, &known);
             steps.push(async move {
                 let state = pass
-                    .tolerate(subject, import_one(&item, folder, (closed, uses)).await)?
+                    .tolerate(subject, import_one(&item, folder, closed).await)?
                     .unwrap_or(FolderState::Failed);
                 set(folder, state);
                 Ok::<_, types::Error>(())
@@ -49,36 +46,13 @@ pub async fn import(pass: &Pass, home: &Home) -> Result<()> {
     Ok(())
 }
 
-/// For each folder here, by its id, how many of the source's have gone into it.
-type Uses = BTreeMap<u64, usize>;
-
-async fn uses(home: &Home) -> Result<Uses> {
-    let mut uses = Uses::new();
-    for note in home.notes(NoteKind::Folder, |key| home.own.count_of(key) > 0).await?.into_values() {
-        *uses.entry(note.id).or_default() += 1;
-    }
-    Ok(uses)
-}
-
-async fn import_one(
-    item: &Item<'_>,
-    folder: &Folder,
-    (closed, uses): (&Notes, &Uses),
-) -> Result<FolderState> {
-    if item.known.as_ref().is_some_and(|it| uses.get(&it.note.id).is_some_and(|count| *count > 1)) {
-        return Err(Error::conflict(
-            "an earlier pass has made one folder of it and another: rename both in the source, and import with --yes",
-        ));
-    }
+async fn import_one(item: &Item<'_>, folder: &Folder, closed: &Notes) -> Result<FolderState> {
     // One that is here is closed first, since it may move into a shared folder.
     let is_known = item.known.is_some();
     let takes_content = !is_known || Box::pin(close(item, folder, closed)).await?;
     let state = place(item, folder).await?;
     if !is_known {
         Box::pin(close(item, folder, closed)).await?;
-    }
-    if takes_content && matches!(state, FolderState::Settled | FolderState::Coming(_)) {
-        name_private(item, folder);
     }
     Ok(if takes_content { state } else { FolderState::Failed })
 }
@@ -117,15 +91,10 @@ async fn place(item: &Item<'_>, folder: &Folder) -> Result<FolderState> {
 /// A directory joins a folder of its name, unless that is a shared one. An export's folder never does, since its grants
 /// would open what is there.
 async fn create(item: &Item<'_>, parent: &Parent, folder: &Folder) -> Result<()> {
-    let (pass, joins) = (item.pass, item.pass.source.is_directory());
+    let (pass, joins) = (item.pass, item.pass.source.directory_name().is_some());
     for place in item.places(parent) {
         let (path, place) = place?;
-        if joins && let Some(entry) = item.entry_at(parent.namespace, &path).await?.filter(|it| !it.is_dir())
-        {
-            // Beside a closed folder, a second one would show everybody what was meant for that.
-            if entry.mount().is_some() && item.is_among_members() {
-                return Err(Error::exists("a shared or closed folder has its name here: rename one of them"));
-            }
+        if joins && item.entry_at(parent.namespace, &path).await?.is_some_and(|entry| !entry.is_dir()) {
             continue;
         }
         let modified = folder.time.map_or(pass.now(), |time| time.0).into();

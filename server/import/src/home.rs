@@ -1,4 +1,4 @@
-//! One account's files, a team folder or a bucket, during a pass.
+//! One account's files, or one of its buckets, during a pass.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -11,10 +11,9 @@ use proto::namespace::{DirRef, Done, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Login, NamespaceId, RequestId, Result, printable};
 
-use crate::following::Following;
 use crate::keys::{Keys, NoteKind};
-use crate::ledger::{Known, Ledger, Notes, noted};
-use crate::limits::{COMMIT_SIZE_MAX, COMMITS_IN_FLIGHT, LOOKUP_COUNT_MAX};
+use crate::ledger::{Known, Ledger, Notes};
+use crate::limits::{COMMIT_SIZE_MAX, COMMITS_IN_FLIGHT};
 use crate::pass::Pass;
 use crate::placing::FolderState;
 use crate::record::{Id, SourceAccount};
@@ -38,8 +37,6 @@ pub struct Home {
     /// `None` in a preview, for an account that has yet to be made.
     access: Option<(Arc<Ledger>, Uploader)>,
     writers: Mutex<BTreeMap<NamespaceId, Arc<Writer>>>,
-    /// Only a directory has it.
-    following: Option<Following>,
 }
 
 impl Home {
@@ -54,8 +51,7 @@ impl Home {
             (ledger, Uploader::new(pass.cluster.clone(), namespace, pass.blocks.clone(), Arc::default()))
         };
         let (folders, moving, earlier, is_short, writers) = Default::default();
-        let (access, following) = (ledger.map(open), pass.source.is_directory().then(Following::default));
-        Self { subject, listed, own, folders, moving, earlier, is_short, access, writers, following }
+        Self { subject, listed, own, folders, moving, earlier, is_short, access: ledger.map(open), writers }
     }
 
     /// The account and its home, unless they have yet to be made.
@@ -77,7 +73,7 @@ impl Home {
         self.access.as_ref().is_some_and(|(ledger, _)| ledger.info.state == AccountState::Disabled)
     }
 
-    /// The home, the team folder or the bucket, unless it has yet to be made.
+    /// The home or the bucket, unless it has yet to be made.
     pub fn namespace(&self) -> Option<NamespaceId> {
         self.access.as_ref().map(|(ledger, _)| ledger.namespace)
     }
@@ -110,35 +106,7 @@ impl Home {
 
     pub async fn list(&self, selection: NoteSelection) -> Result<Known> {
         let Some((ledger, _)) = &self.access else { return Ok(Known::new()) };
-        let wants_entries = matches!(selection, NoteSelection::Entries(_));
-        let mut known = ledger.list(selection).await?;
-        if let (true, Some(following)) = (wants_entries, &self.following) {
-            Box::pin(following.complete(ledger, &mut known)).await?;
-        }
-        Ok(known)
-    }
-
-    /// Looks for all folders, so that those which have gone to a team are known before anything in them.
-    pub async fn find_folders(&self) -> Result<()> {
-        let keys = Vec::from_iter(self.notes(NoteKind::Folder, |_| true).await?.into_keys());
-        for keys in keys.chunks(LOOKUP_COUNT_MAX) {
-            self.list(NoteSelection::Entries(keys.to_vec())).await?;
-        }
-        Ok(())
-    }
-
-    /// Whether something has gone to a team, whose quota it then counts towards.
-    pub fn is_scattered(&self) -> bool {
-        self.following.as_ref().is_some_and(|it| !it.is_empty())
-    }
-
-    /// The team folder that a namespace belongs to, unless that has the notes.
-    pub fn other_team(&self, namespace: NamespaceId) -> Option<NamespaceId> {
-        self.other_ledger(namespace).map(|ledger| ledger.namespace)
-    }
-
-    fn other_ledger(&self, namespace: NamespaceId) -> Option<Arc<Ledger>> {
-        self.following.as_ref()?.team_of(namespace)
+        ledger.list(selection).await
     }
 
     /// Where a file or folder is at this moment.
@@ -176,32 +144,7 @@ impl Home {
         note: Option<NoteChange>,
         size: usize,
     ) -> Result<Done> {
-        let Some(team) = self.other_ledger(namespace) else {
-            return self.commit(self.access()?.0.clone(), namespace, (op, note), size).await;
-        };
-        // The note is in another drive, so it follows in a step of its own. After a crash between the two, the next pass
-        // finds that both sides have the same.
-        let unnoted = note.clone().map(|it| NoteChange { before: None, after: None, ..it });
-        let done = self.commit(team, namespace, (op, unnoted), size).await?;
-        if let Some(NoteChange { key, before, after, provenance }) = note {
-            let version = provenance.and(done.version);
-            let after = after.map(|it| ImportNote {
-                id: if it.id == 0 { done.inode.0 } else { it.id },
-                version: version.unwrap_or(it.version),
-                ..it
-            });
-            Box::pin(self.take(ImportStep::Note(noted(key, before, after)))).await?;
-        }
-        Ok(done)
-    }
-
-    async fn commit(
-        &self,
-        ledger: Arc<Ledger>,
-        namespace: NamespaceId,
-        change: (Op, Option<NoteChange>),
-        size: usize,
-    ) -> Result<Done> {
+        let ledger = self.access()?.0.clone();
         let send = move |batch: Vec<(Op, Option<NoteChange>)>| {
             let (ledger, (ops, notes)) = (ledger.clone(), batch.into_iter().unzip());
             let request = RequestId(ledger.cluster.env.random.bytes());
@@ -216,7 +159,7 @@ impl Home {
         let start = || Arc::new(Batcher::start(limits, send));
         let writer =
             self.writers.lock().expect("lock poisoned").entry(namespace).or_insert_with(start).clone();
-        writer.call(change, size).await
+        writer.call((op, note), size).await
     }
 
     /// Makes a folder a shared one, which lets nobody else in yet.
@@ -228,14 +171,5 @@ impl Home {
             self.write(here.namespace, share, None, 0).await?.namespace
         };
         shared.ok_or_else(|| Error::internal("a folder was shared without a namespace"))
-    }
-
-    /// Closes a folder to the members of those above it, or opens it again.
-    pub async fn set_closed(&self, here: &Whereabouts, is_closed: bool) -> Result<()> {
-        let step = ImportStep::Close(self.share(here).await?, is_closed);
-        match self.other_ledger(here.namespace) {
-            Some(team) => team.take(step).await.map(drop),
-            None => self.take(step).await,
-        }
     }
 }

@@ -15,7 +15,6 @@ pub enum NoteKind {
     Closed = 8,
     Version = 9,
     Setting = 10,
-    CutOver = 11,
 }
 
 impl NoteKind {

@@ -24,7 +24,7 @@ pub type Notes = BTreeMap<ImportKey, ImportNote>;
 #[derive(Debug)]
 pub struct Ledger {
     pub info: AccountInfo,
-    /// Where the notes are: in the account's home, its team folder, or one of its buckets.
+    /// Where the notes are: in the account's home, or in one of its buckets.
     pub namespace: NamespaceId,
     pub cluster: Arc<Cluster>,
     keys: Keys,
@@ -51,12 +51,6 @@ impl Ledger {
             source,
             permit: Mutex::default(),
         })
-    }
-
-    /// That of the same source in another account.
-    pub fn beside(&self, info: AccountInfo, namespace: NamespaceId) -> Arc<Self> {
-        let (cluster, keys, source) = (self.cluster.clone(), self.keys, self.source.clone());
-        Arc::new(Self { info, namespace, cluster, keys, source, permit: Mutex::default() })
     }
 
     pub async fn list(&self, selection: NoteSelection) -> Result<Known> {
@@ -86,8 +80,8 @@ impl Ledger {
         let permit = match &*held {
             Some((since, permit)) if since.elapsed() < PERMIT_AGE_MAX => permit.clone(),
             _ => {
-                let other = Some(self.namespace).filter(|it| *it != home);
-                let begin = BeginImport(self.info.login.clone(), self.source.clone(), other);
+                let bucket = Some(self.namespace).filter(|it| *it != home);
+                let begin = BeginImport(self.info.login.clone(), self.source.clone(), bucket);
                 held.insert((env::time::now(), self.cluster.ask(home.slot(), &begin).await?)).1.clone()
             }
         };

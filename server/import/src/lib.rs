@@ -6,14 +6,12 @@
 mod bucket;
 mod closing;
 mod content;
-mod destination;
 mod directory;
 mod earlier;
 mod export;
 mod exposure;
 mod files;
 mod folders;
-mod following;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod groups;
@@ -22,9 +20,7 @@ mod keys;
 mod ledger;
 mod limits;
 mod lines;
-mod naming;
 mod pass;
-mod passwords;
 mod people;
 mod placing;
 mod plan;
@@ -39,4 +35,4 @@ mod verify;
 
 pub use pass::{ImportMode, ImportOptions, run};
 pub use report::{Count, Finding, FindingKind, ImportReport};
-pub use source::{DirectoryOptions, Source};
+pub use source::Source;

@@ -36,9 +36,3 @@ pub const NAME_NUMBER_MAX: u64 = 100;
 pub const FINDING_COUNT_MAX: usize = 10_000;
 /// A pass stops after this many items have failed for want of an answer, since all others would wait as long.
 pub const OUTAGE_COUNT_MAX: u64 = 32;
-/// Moves between drives through which an item is followed. Forwards that lead in a circle end here.
-pub const MOVE_COUNT_MAX: usize = 32;
-/// The shortest secret of an authenticator that is carried: the 80 bits that many systems still draw.
-pub const SECRET_SIZE_MIN: usize = 10;
-/// The longest: a block of SHA-1.
-pub const SECRET_SIZE_MAX: usize = 64;

@@ -17,16 +17,13 @@ use types::{Millis, Result, counted};
 use crate::content::Contents;
 use crate::home::Home;
 use crate::keys::{Keys, NoteKind};
-use crate::ledger::Ledger;
 use crate::limits::{HOMES_IN_FLIGHT, OUTAGE_COUNT_MAX};
 use crate::people::People;
 use crate::record::{Id, SourceAccount};
 use crate::report::{Count, FindingKind, ImportReport};
 use crate::source::Source;
 use crate::survey::{Belongings, Survey};
-use crate::{
-    bucket, closing, destination, earlier, files, folders, passwords, people, removals, room, shares,
-};
+use crate::{bucket, closing, earlier, files, folders, people, removals, room, shares};
 
 /// What a pass does about a difference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -38,8 +35,6 @@ pub enum ImportMode {
     Preview,
     /// Lists it, and reads all content of the source to find more.
     Verify,
-    /// Lists what another pass would carry, and if that is nothing, ends the move. The second half of a cut-over.
-    Confirm,
 }
 
 /// How to import.
@@ -49,16 +44,10 @@ pub struct ImportOptions {
     pub mode: ImportMode,
     /// The logins whose files are wanted; empty for all.
     pub users: Vec<String>,
-    /// The team folder that gets a directory, in place of an account.
-    pub team: Option<String>,
     /// Stop after the accounts and groups.
     pub is_people_only: bool,
     /// Put in the trash, or disable, what the source no longer has.
     pub may_remove: bool,
-    /// It is a directory's last pass, after which all of it is read again.
-    pub cuts_over: bool,
-    /// The versions that a bucket has archived are not wanted.
-    pub skips_archived: bool,
     /// The variables that give access to the source's buckets.
     pub variables: Vec<(String, String)>,
     /// What earlier passes have found out about a directory's files.
@@ -84,36 +73,13 @@ pub(crate) struct Pass {
 
 /// Runs a pass. An error means that nothing was changed.
 pub async fn run(
-    way: (Arc<Cluster>, Arc<Blocks>),
-    source: Source,
-    options: ImportOptions,
-    progress: Arc<Progress>,
-) -> Result<ImportReport> {
-    let mut report =
-        Box::pin(run_once(way.clone(), source.clone(), options.clone(), progress.clone())).await?;
-    if options.cuts_over && options.mode == ImportMode::Apply && report.is_whole() {
-        progress.files_done.store(0, Relaxed);
-        progress.bytes_done.store(0, Relaxed);
-        // Since no file is known, each is read.
-        let again =
-            ImportOptions { mode: ImportMode::Confirm, may_remove: false, known: Arc::default(), ..options };
-        match Box::pin(run_once(way, source, again, progress)).await {
-            Ok(second) => report.add_differences(second),
-            Err(e) => report.stopped = Some(e),
-        }
-    }
-    Ok(report)
-}
-
-async fn run_once(
     (cluster, blocks): (Arc<Cluster>, Arc<Blocks>),
     source: Source,
     options: ImportOptions,
     progress: Arc<Progress>,
 ) -> Result<ImportReport> {
     let mut report = ImportReport::default();
-    let owners = if options.team.is_some() { options.team.as_slice() } else { &options.users[..] };
-    let survey = Survey::of(&source, owners, &mut report).await?;
+    let survey = Survey::of(&source, &options.users, &mut report).await?;
     let contents = Contents::new(cluster.env.clone(), source.base.clone(), options.variables.clone());
     let (keys, has_gaps, report, outage_count) = (survey.keys, survey.has_gaps, report.into(), 0.into());
     let name = survey.name.clone();
@@ -131,8 +97,7 @@ async fn run_once(
         outage_count,
     };
     pass.check_cluster().await?;
-    let owner = destination::of_directory(&pass).await?;
-    let stopped = Box::pin(pass.run(survey, owner)).await.err();
+    let stopped = Box::pin(pass.run(survey)).await.err();
     Ok(ImportReport { stopped, ..std::mem::take(&mut *pass.report()) })
 }
 
@@ -147,15 +112,11 @@ impl Pass {
         }
     }
 
-    /// Only a directory has an `owner`.
-    async fn run(&self, survey: Survey, owner: Option<Arc<Ledger>>) -> Result<()> {
+    async fn run(&self, survey: Survey) -> Result<()> {
         if let Some((name, prefix)) = self.source.bucket() {
             return Box::pin(bucket::import(self, name, prefix)).await;
         }
-        let people = &match owner.clone() {
-            Some(owner) => People::of_one(owner),
-            None => people::import(self, &survey).await?,
-        };
+        let people = &people::import(self, &survey).await?;
         // Of the accounts that were deleted here, only the shares still follow the source.
         let (mut homes, mut deleted) = (BTreeMap::new(), BTreeMap::new());
         for ledger in people.gone.iter().filter(|_| survey.is_for_all()) {
@@ -182,7 +143,7 @@ impl Pass {
                 deleted.insert(id, Home::new(self, Some(ledger.clone()), listed, own));
             }
         }
-        self.each(&homes, |home| Box::pin(passwords::carry(self, home))).await?;
+        self.each(&homes, |home| Box::pin(people::set_password(self, home))).await?;
         if self.options.is_people_only {
             return Ok(());
         }
@@ -195,19 +156,11 @@ impl Pass {
         Box::pin(room::check(self, &homes)).await?;
         self.each(&homes, |home| Box::pin(folders::import(self, home))).await?;
         files::import(self, people, &homes).await?;
-        self.each(&homes, |home| Box::pin(self.finish(home, people))).await?;
-        let is_over = self.options.mode == ImportMode::Confirm && self.report().is_whole();
-        match owner.filter(|_| is_over) {
-            Some(owner) => owner.mark(destination::cut_over_key(self), true).await,
-            None => Ok(()),
-        }
+        self.each(&homes, |home| Box::pin(self.finish(home, people))).await
     }
 
     async fn prepare(&self, home: &Home, people: &People) -> Result<()> {
-        match self.source.is_directory() {
-            true => home.find_folders().await?,
-            false => shares::revoke(self, home, people).await?,
-        }
+        shares::revoke(self, home, people).await?;
         // That frees their names and their room.
         removals::remove_files(self, home).await?;
         earlier::find(self, home).await
@@ -263,20 +216,10 @@ impl Pass {
         }
     }
 
-    /// Like [`Pass::differs`], for something of the source that has not arrived. A cut-over minds only that.
-    pub fn lacks(&self, subject: &str, text: &str) {
-        if matches!(self.options.mode, ImportMode::Verify | ImportMode::Confirm) {
-            self.note(FindingKind::Differs, subject, text);
-        }
-    }
-
     /// Counts a change that was made, or that would mend this difference.
     pub fn count(&self, count: Count, subject: &str, difference: &str) {
         self.report().add(count, 1);
-        match count {
-            Count::Spared => self.differs(subject, difference),
-            _ => self.lacks(subject, difference),
-        }
+        self.differs(subject, difference);
     }
 
     /// Notes a change that gives way to one that was made here.

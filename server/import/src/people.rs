@@ -5,17 +5,20 @@ use std::sync::Arc;
 
 use client::roster::{Roster, RosterPerson, RosterPlan, RosterReport, RosterScope};
 use futures::stream::{self, StreamExt, TryStreamExt};
+use metaserver::check_hash;
 use proto::accounts::{AccountChange, AccountInfo, AccountState};
-use proto::import::{IMPORT_AUTHOR, ImportKey, ImportNote, ImportStamp};
+use proto::import::{
+    IMPORT_AUTHOR, ImportKey, ImportNote, ImportStamp, ImportStep, NoteChange, NoteSelection,
+};
 use proto::roster::{AccountKind, DirectoryFeed, PeopleFilter, PersonRecord, folded};
-use types::{Error, GroupName, Login, Principal, Result, TenantId, printable};
+use types::{Error, ErrorKind, GroupName, Login, Principal, Result, TenantId, printable};
 
 use crate::groups;
+use crate::home::Home;
 use crate::keys::NoteKind;
-use crate::ledger::{Ledger, Notes};
+use crate::ledger::{Ledger, Notes, noted};
 use crate::limits::HOMES_IN_FLIGHT;
 use crate::pass::Pass;
-use crate::passwords::usable_hash;
 use crate::record::{Id, SourceAccount};
 use crate::report::{Count, FindingKind};
 use crate::survey::Survey;
@@ -34,19 +37,14 @@ pub struct People {
 }
 
 impl People {
-    /// Those of a directory.
-    pub fn of_one(owner: Arc<Ledger>) -> Self {
-        Self { accounts: BTreeMap::from([(Id::default(), Some(owner))]), ..Self::default() }
-    }
-
     /// Whether a version has this author. Any will do once the source has forgotten who it was.
     pub fn may_be_author(&self, author: &str, id: Option<&Id>) -> bool {
         id.is_none_or(|id| !self.accounts.contains_key(id)) || author == self.author(id)
     }
 
-    /// What a version says of who saved it. That is never a team.
+    /// What a version says of who saved it.
     pub fn author(&self, id: Option<&Id>) -> String {
-        match id.and_then(|id| self.accounts.get(id)?.as_ref()).filter(|it| it.namespace == it.info.home) {
+        match id.and_then(|id| self.accounts.get(id)?.as_ref()) {
             Some(it) => Principal::User(it.info.login.clone()).to_string(),
             None => format!("{IMPORT_AUTHOR}unknown"),
         }
@@ -114,6 +112,17 @@ fn twice() -> Error {
 
 pub async fn import(pass: &Pass, survey: &Survey) -> Result<People> {
     let mut people = People::default();
+    if pass.source.directory_name().is_some() {
+        for (id, (name, account)) in &survey.accounts {
+            let missing =
+                || Error::not_found(format!("there is no account {name}: see `cloudsync admin user list`"));
+            let login = pass.cluster.find_named(&account.login).await?.ok_or_else(missing)?;
+            people
+                .accounts
+                .insert(id.clone(), Some(Ledger::new(pass, pass.cluster.fetch_account(&login).await?)));
+        }
+        return Ok(people);
+    }
     let (made, refused) = create_accounts(pass, survey).await?;
     let (mut present, mut taken) = (Present::read(pass).await?, BTreeSet::<Login>::new());
     for (id, (subject, account)) in survey.accounts.iter().filter(|(id, _)| !refused.contains(*id)) {
@@ -237,4 +246,47 @@ pub async fn reconcile(pass: &Pass, subject: &str, roster: Roster) -> Result<Ros
         pass.tolerate::<()>(subject, Err(problem.clone()))?;
     }
     Ok(report)
+}
+
+fn usable_hash(account: &SourceAccount) -> Result<&String> {
+    let hash = account.password_hash.as_ref().ok_or_else(|| Error::not_found("it has no password"))?;
+    check_hash(hash).map(|()| hash)
+}
+
+pub async fn set_password(pass: &Pass, home: &Home) -> Result<()> {
+    let key = pass.key(NoteKind::Password, &());
+    let before = home.list(NoteSelection::Keys(vec![key])).await?.get(&key).map(|item| item.note);
+    let Ok(hash) = usable_hash(&home.listed) else {
+        let is_listed = home.listed.disabled != Some(true) && home.listed.id != Id::default();
+        return match before.is_some() && is_listed {
+            true => report_last_password(pass, home, noted(key, before, None)).await,
+            false => Ok(()),
+        };
+    };
+    let state = ImportStamp::of(hash);
+    if before.is_some_and(|note| note.state == state) {
+        return Ok(());
+    }
+    let change = noted(key, before, Some(ImportNote { state, ..ImportNote::default() }));
+    match if pass.applies() { home.take(ImportStep::Password(hash.clone(), change)).await } else { Ok(()) } {
+        Ok(()) => pass.count(Count::Passwords, &home.subject, "it does not have the source's password"),
+        Err(e) if e.kind() == ErrorKind::Exists => pass.keep(&home.subject, e.message()),
+        failed => _ = pass.tolerate(&home.subject, failed)?,
+    }
+    Ok(())
+}
+
+/// The last password stays, since the source may only have hashed it in another way.
+async fn report_last_password(pass: &Pass, home: &Home, forget: NoteChange) -> Result<()> {
+    if pass.applies() {
+        match home.take(ImportStep::Password(String::new(), forget)).await {
+            Err(e) if e.kind() == ErrorKind::Exists => {}
+            done => return pass.tolerate(&home.subject, done).map(drop),
+        }
+    }
+    let kind = if pass.verifies() { FindingKind::Differs } else { FindingKind::Adapted };
+    let text = "the source no longer has a usable password for it, and the last one works here: \
+                use `cloudsync admin user reset`, and run another pass";
+    pass.note(kind, &home.subject, text);
+    Ok(())
 }

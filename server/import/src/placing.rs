@@ -34,7 +34,7 @@ pub enum FolderState {
 pub struct Parent {
     pub namespace: NamespaceId,
     path: Path,
-    /// 0 for the top of the home or the team folder.
+    /// 0 for the top of the home.
     inode: InodeId,
 }
 
@@ -111,23 +111,6 @@ impl<'a> Item<'a> {
         above.join(&fit(self.name))
     }
 
-    /// Whether others than its owner may read what lies beside it, or would.
-    pub fn is_among_members(&self) -> bool {
-        let here = self.known.as_ref().and_then(|it| it.here.as_ref()).map(|here| here.namespace);
-        let namespace = here.or(self.parent_namespace()).or(self.home.namespace());
-        namespace.is_some_and(|it| !self.home.is_private(it))
-    }
-
-    /// Whether it has gone to a team without its folder.
-    pub fn has_left_for_team(&self, here: &Whereabouts) -> bool {
-        let team = self.home.other_team(here.namespace);
-        team.is_some() && team != self.parent_namespace().and_then(|it| self.home.other_team(it))
-    }
-
-    fn parent_namespace(&self) -> Option<NamespaceId> {
-        Some(self.parent.as_ref().ok()?.as_ref().ok()?.namespace)
-    }
-
     /// Says so if it has not kept its name.
     pub fn arrived(&self, path: &Path) {
         let name = path.names().last().map_or("", Name::as_str);
@@ -161,9 +144,6 @@ impl<'a> Item<'a> {
         here: Whereabouts,
     ) -> Result<Option<(ImportNote, Whereabouts)>> {
         let (pass, subject, at) = (self.pass, self.subject, place_of(&here));
-        if self.has_left_for_team(&here) {
-            return Ok(Some((note, here)));
-        }
         let parent = match self.parent.as_ref().map_err(Error::clone)? {
             Ok(parent) => parent,
             Err(FolderState::Coming(_)) => {
@@ -296,8 +276,8 @@ fn parent_of(
     known: &Known,
 ) -> Result<Result<Parent, FolderState>> {
     let Some(id) = id else {
-        let top = |namespace| Parent { namespace, path: Path::root(), inode: InodeId(0) };
-        return Ok(home.namespace().map(top).ok_or(FolderState::Coming(PathLength::default())));
+        let top = |(_, namespace)| Parent { namespace, path: Path::root(), inode: InodeId(0) };
+        return Ok(home.account().map(top).ok_or(FolderState::Coming(PathLength::default())));
     };
     let state = home
         .state_of(id)

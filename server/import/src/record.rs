@@ -31,12 +31,6 @@ pub enum Record {
     Grant(SourceGrant),
     Link(Link),
     End,
-    /// A directory's entry that is not wanted, with all in it.
-    #[serde(skip)]
-    Excluded {
-        id: Id,
-        is_folder: bool,
-    },
 }
 
 /// What the source knows something by. A number equals its text.
@@ -50,8 +44,6 @@ pub struct Time(pub Millis);
 #[serde(deny_unknown_fields)]
 pub struct Header {
     pub name: String,
-    /// `false` says that no account has one.
-    pub second_factors: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -62,19 +54,8 @@ pub struct SourceAccount {
     pub name: Option<String>,
     pub email: Option<String>,
     pub password_hash: Option<String>,
-    /// `None` if the export does not say.
-    pub second_factor: Option<SecondFactor>,
     pub quota: Option<u64>,
     pub disabled: Option<bool>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(untagged, expecting = "a second factor is true, false, or an authenticator's secret")]
-pub enum SecondFactor {
-    /// Whether there is one, of a kind that cannot be carried.
-    Exists(bool),
-    /// An authenticator's, in Base32.
-    Secret(String),
 }
 
 #[derive(Debug, Deserialize)]
@@ -110,9 +91,6 @@ pub struct File {
     /// At least one, oldest first.
     #[serde(deserialize_with = "history")]
     pub versions: Vec<SourceVersion>,
-    /// By its mode, a directory's file has fewer readers than its folder.
-    #[serde(skip)]
-    pub is_private: bool,
 }
 
 #[derive(Debug, Default, Deserialize)]

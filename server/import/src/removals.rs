@@ -1,11 +1,9 @@
 //! Puts in the trash what the source no longer has, unless it was changed here.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use futures::future::try_join_all;
 use proto::import::{ImportKey, ImportStep, ImportedItem, NoteSelection};
 use proto::namespace::{Expect, Op};
-use types::{InodeId, Result};
+use types::Result;
 
 use crate::exposure::is_edited;
 use crate::home::Home;
@@ -40,48 +38,8 @@ async fn remove_empty_folders(pass: &Pass, home: &Home) -> Result<Vec<ImportKey>
     Ok(left)
 }
 
-/// The pass has not looked into the excluded folders, so nothing in them counts as gone.
 async fn gone(home: &Home, kind: NoteKind) -> Result<Vec<ImportKey>> {
-    let all = unlisted(home, kind).await?;
-    if home.own.excluded.is_empty() || all.is_empty() {
-        return Ok(all);
-    }
-    let (unseen, mut left) = (excluded_folders(home).await?, Vec::new());
-    for keys in all.chunks(LOOKUP_COUNT_MAX) {
-        let mut items = home.list(NoteSelection::Entries(keys.to_vec())).await?;
-        items.retain(|_, it| it.here.as_ref().is_none_or(|here| !unseen.contains(&here.folder)));
-        left.extend(items.into_keys());
-    }
-    Ok(left)
-}
-
-async fn unlisted(home: &Home, kind: NoteKind) -> Result<Vec<ImportKey>> {
     Ok(home.notes(kind, |key| home.own.count_of(key) == 0).await?.into_keys().collect())
-}
-
-/// Those that an earlier pass has brought, with the folders below them.
-async fn excluded_folders(home: &Home) -> Result<BTreeSet<InodeId>> {
-    let (mut waiting, mut children) = (Vec::new(), BTreeMap::<InodeId, Vec<InodeId>>::new());
-    for keys in home.own.excluded.chunks(LOOKUP_COUNT_MAX) {
-        let items = home.list(NoteSelection::Keys(keys.to_vec())).await?;
-        waiting.extend(items.into_values().map(|it| InodeId(it.note.id)));
-    }
-    let folders = unlisted(home, NoteKind::Folder).await?;
-    for keys in folders.chunks(LOOKUP_COUNT_MAX) {
-        for ImportedItem { note, here, .. } in
-            home.list(NoteSelection::Entries(keys.to_vec())).await?.into_values()
-        {
-            if let Some(here) = here {
-                children.entry(here.folder).or_default().push(InodeId(note.id));
-            }
-        }
-    }
-    let mut all = BTreeSet::new();
-    while let Some(folder) = waiting.pop() {
-        all.insert(folder);
-        waiting.extend(children.remove(&folder).unwrap_or_default());
-    }
-    Ok(all)
 }
 
 /// Returns the folders that have entries, unless it is the last round.
@@ -104,7 +62,7 @@ async fn round(pass: &Pass, home: &Home, keys: &[ImportKey], is_last: bool) -> R
 fn obstacle(pass: &Pass, home: &Home) -> Option<&'static str> {
     if pass.has_gaps {
         Some("it seems to be gone from the source, but some of that could not be read")
-    } else if home.own.file_count == 0 && pass.source.is_directory() {
+    } else if home.own.file_count == 0 && pass.source.directory_name().is_some() {
         Some("the directory has no files at all, as if it were not mounted")
     } else {
         (!pass.options.may_remove).then_some("the source no longer has it")

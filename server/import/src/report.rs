@@ -41,8 +41,6 @@ pub enum Count {
     Spared,
     /// Items that were left out because their folder or their owner was.
     Skipped,
-    /// Items that were left out on request. A folder counts as one.
-    Excluded,
 }
 
 /// Why an item is in a report.
@@ -50,7 +48,7 @@ pub enum Count {
 pub enum FindingKind {
     /// It was not imported.
     Failed,
-    /// A verification or a cut-over found it different.
+    /// A verification found it different.
     Differs,
     /// The source no longer has it, and its removal needs consent.
     Pending,
@@ -85,22 +83,6 @@ pub struct ImportReport {
 }
 
 impl ImportReport {
-    /// Whether all of the source is here, and nothing waits.
-    pub(crate) fn is_whole(&self) -> bool {
-        self.stopped.is_none()
-            && !self.counts.contains_key(&Count::Skipped)
-            && self.finding_counts.keys().all(|kind| *kind == FindingKind::Adapted)
-    }
-
-    /// Adds what a second look at the source has found.
-    pub(crate) fn add_differences(&mut self, second: Self) {
-        for finding in second.findings.iter().filter(|it| it.kind != FindingKind::Adapted) {
-            self.note(FindingKind::Differs, &finding.subject, &finding.text);
-        }
-        self.add(Count::Skipped, second.counts.get(&Count::Skipped).copied().unwrap_or(0));
-        self.stopped = second.stopped;
-    }
-
     pub(crate) fn add(&mut self, count: Count, more: u64) {
         if more > 0 {
             *self.counts.entry(count).or_default() += more;

@@ -59,7 +59,7 @@ async fn scarce_rooms(pass: &Pass, homes: &BTreeMap<Id, Home>) -> Result<BTreeMa
         logins.extend(home.quota().and(home.account()).map(|(login, _)| login.clone()));
     }
     let used = pass.cluster.stored_bytes(&logins).await?;
-    for (id, home) in homes.iter().filter(|(_, home)| !home.is_scattered()) {
+    for (id, home) in homes {
         let stored = home.account().and_then(|(login, _)| used.get(login)).copied().unwrap_or(0);
         let room = home.quota().map(|quota| quota.saturating_sub(stored));
         rooms.extend(room.filter(|room| *room < home.own.size).map(|room| (id.clone(), room)));

@@ -3,42 +3,15 @@
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
-use client::Filter;
 use env::task::blocking;
 use env::{Disk, Env, Metadata, OpenMode};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use types::{Error, NamespaceName, Path, Result, printable};
 
-use crate::directory::{DirectoryReader, DirectoryRules};
+use crate::directory::DirectoryReader;
 use crate::export::ExportReader;
-use crate::naming::Naming;
 use crate::plan::fit;
 use crate::record::{Entry, SourceVersion};
-
-/// What only a directory can be told.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct DirectoryOptions {
-    /// The folder that gets its contents; `None` for the top.
-    pub into: Option<Path>,
-    /// Patterns of the entries to leave out.
-    pub excluded: Vec<String>,
-    /// Patterns of the private entries that their folder's members may read.
-    pub opened: Vec<String>,
-    /// The label of the encoding of names that are not UTF-8.
-    pub encoding: Option<String>,
-}
-
-impl DirectoryOptions {
-    fn into_rules(self) -> Result<DirectoryRules> {
-        let all_but = |patterns: &[String]| Filter::new(patterns.iter().map(|it| (it.as_str(), false)));
-        Ok(DirectoryRules {
-            naming: self.encoding.as_deref().map(Naming::of_label).transpose()?.unwrap_or_default(),
-            wanted: all_but(&self.excluded)?,
-            guarded: all_but(&self.opened)?,
-            into: self.into.unwrap_or_else(Path::root),
-        })
-    }
-}
 
 /// A directory, an export or a bucket.
 #[derive(Clone, Debug)]
@@ -51,7 +24,8 @@ pub struct Source {
 
 #[derive(Clone, Debug)]
 enum Kind {
-    Directory(Arc<DirectoryRules>),
+    /// With the folder that it goes into.
+    Directory(Path),
     /// As it was when it was opened.
     Export(Arc<dyn env::File>, Metadata),
     /// With the prefix of the keys that are wanted.
@@ -64,19 +38,14 @@ enum Reader {
 }
 
 impl Source {
-    /// Opens a directory, a bucket, or else an export.
-    pub async fn open(env: &Env, path: &LocalPath, options: DirectoryOptions) -> Result<Self> {
-        let (has_options, rules) = (options != DirectoryOptions::default(), Arc::new(options.into_rules()?));
-        let unfit = || Error::invalid("only a directory takes --into, --exclude, --open and --encoding");
+    /// Opens a directory, which goes into a folder of an account, a bucket, or else an export.
+    pub async fn open(env: &Env, path: &LocalPath, into: Option<Path>) -> Result<Self> {
         if let Some((scheme, rest)) = path.to_string_lossy().split_once("://") {
             let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
-            if scheme != "s3" {
+            if scheme != "s3" || into.is_some() {
                 return Err(Error::invalid(
-                    "name a bucket as s3://BUCKET, and its service in AWS_ENDPOINT_URL",
+                    "name a bucket as s3://BUCKET, without --into, and its service in AWS_ENDPOINT_URL",
                 ));
-            }
-            if has_options {
-                return Err(unfit());
             }
             let kind = Kind::Bucket(NamespaceName::parse(bucket)?, prefix.to_owned());
             return Ok(Self { disk: env.disk.clone(), base: PathBuf::new(), kind });
@@ -84,15 +53,19 @@ impl Source {
         let (disk, whole) = (env.disk.clone(), PathBuf::from_iter(std::path::absolute(path)?.components()));
         let open = move || {
             if disk.metadata(&whole.join(".")).is_ok_and(|found| found.is_dir()) {
-                return Ok(Self { disk, base: whole, kind: Kind::Directory(rules) });
+                return Ok(Self {
+                    disk,
+                    base: whole,
+                    kind: Kind::Directory(into.unwrap_or_else(Path::root)),
+                });
             }
             let file = disk.open(&whole, OpenMode::Read)?;
             let found = file.metadata()?;
             if !found.is_file() {
                 return Err(Error::invalid("an export is read twice, so save it as a file first"));
             }
-            if has_options {
-                return Err(unfit());
+            if into.is_some() {
+                return Err(Error::invalid("an export names its own folders: leave out --into"));
             }
             Ok(Self {
                 disk,
@@ -105,25 +78,20 @@ impl Source {
 
     /// What a directory is known by from one pass to the next; `None` for an export, which names itself.
     pub fn directory_name(&self) -> Option<String> {
-        Some(format!("{} into {}", printable(&self.base), self.destination()?))
-    }
-
-    pub(crate) fn is_directory(&self) -> bool {
-        matches!(self.kind, Kind::Directory(_))
+        let Kind::Directory(into) = &self.kind else { return None };
+        Some(format!("{} into {into}", printable(&self.base)))
     }
 
     /// The folder that a directory goes into.
     pub(crate) fn destination(&self) -> Option<&Path> {
-        let Kind::Directory(rules) = &self.kind else { return None };
-        Some(&rules.into)
+        let Kind::Directory(into) = &self.kind else { return None };
+        Some(into)
     }
 
     /// Where a directory's file goes, unless a name on the way is taken.
     pub(crate) fn place_of(&self, version: &SourceVersion) -> Option<Path> {
-        let Kind::Directory(rules) = &self.kind else { return None };
-        let mut names =
-            version.path.as_ref()?.iter().map(|name| rules.naming.decode(name.as_encoded_bytes()));
-        names.try_fold(rules.into.clone(), |path, name| path.join(fit(&name.ok()?)).ok())
+        let mut names = version.path.as_ref()?.iter().map(|name| fit(&name.to_string_lossy()));
+        names.try_fold(self.destination()?.clone(), |path, name| path.join(name).ok())
     }
 
     /// A bucket's name, and the prefix of the keys that are wanted.
@@ -152,8 +120,8 @@ impl Source {
 
     fn reader(&self) -> Result<Reader> {
         Ok(match &self.kind {
-            Kind::Directory(rules) => {
-                Reader::Directory(DirectoryReader::new(self.disk.clone(), self.base.clone(), rules.clone())?)
+            Kind::Directory(into) => {
+                Reader::Directory(DirectoryReader::new(self.disk.clone(), self.base.clone(), into)?)
             }
             Kind::Export(file, _) => Reader::Export(ExportReader::new(file.clone())),
             Kind::Bucket(..) => return Err(Error::internal("a bucket has no entries")),

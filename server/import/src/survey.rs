@@ -10,10 +10,8 @@ use types::{Error, Result, printable};
 
 use crate::keys::{Keys, NoteKind};
 use crate::plan::extended;
-use crate::record::{
-    Entry, Folder, Group, Header, Id, Link, Record, SecondFactor, SourceAccount, SourceGrant,
-};
-use crate::report::{Count, FindingKind, ImportReport};
+use crate::record::{Entry, Folder, Group, Id, Link, Record, SourceAccount, SourceGrant};
+use crate::report::{FindingKind, ImportReport};
 use crate::source::Source;
 
 /// A record with its subject.
@@ -41,8 +39,6 @@ pub struct Belongings {
     pub links: Vec<Listed<Link>>,
     /// Of its files and folders, in order.
     pub keys: Vec<ImportKey>,
-    /// Those among them that are excluded folders.
-    pub excluded: Vec<ImportKey>,
     /// What each folder shows to its readers: its files, and those of its folders that are not closed.
     shown: BTreeMap<ImportKey, Vec<ImportKey>>,
     /// The stamps of its files' histories, up to each of their versions, in order.
@@ -94,7 +90,7 @@ impl Survey {
         }
         let mut entries = source.entries();
         let mut survey = Self { chosen: users.iter().map(|user| folded(user)).collect(), ..Self::default() };
-        let (mut has_ended, mut has_factors) = (false, true);
+        let mut has_ended = false;
         survey.name = match (source.directory_name(), users) {
             (Some(name), [user]) => {
                 let account = SourceAccount { login: user.clone(), ..SourceAccount::default() };
@@ -102,13 +98,9 @@ impl Survey {
                 name
             }
             (Some(_), _) => {
-                return Err(Error::invalid("a directory goes to one place: name it with --team or --user"));
+                return Err(Error::invalid("a directory goes to one account: name it with --user"));
             }
-            (None, _) => {
-                let header = header_in(entries.try_next().await?)?;
-                has_factors = header.second_factors != Some(false);
-                header.name
-            }
+            (None, _) => name_in(entries.try_next().await?)?,
         };
         survey.keys = Keys::of_source(&survey.name);
         while let Some(Entry { subject, record }) = entries.try_next().await? {
@@ -117,21 +109,15 @@ impl Survey {
                     return Err(Error::invalid(format!("{subject} comes after the export's end")));
                 }
                 Ok(Record::End) => has_ended = true,
-                Ok(record) => {
-                    report.add(Count::Excluded, u64::from(matches!(record, Record::Excluded { .. })));
-                    survey.add(subject, record)?;
-                }
+                Ok(record) => survey.add(subject, record)?,
                 Err(e) => {
                     survey.has_gaps = true;
                     report.note(FindingKind::Failed, &subject, e.message());
                 }
             }
         }
-        if !has_ended && !source.is_directory() {
+        if !has_ended && source.directory_name().is_none() {
             return Err(Error::invalid(r#"the export is incomplete: its last line must be {"type": "end"}"#));
-        }
-        for (_, account) in survey.accounts.values_mut().filter(|_| !has_factors) {
-            account.second_factor.get_or_insert(SecondFactor::Exists(false));
         }
         survey.finish()
     }
@@ -165,11 +151,6 @@ impl Survey {
                 let shown_in = folder.parent.as_ref().filter(|_| folder.inherits != Some(false));
                 own.add(keys, keys.key(NoteKind::Folder, &folder.id), shown_in);
                 own.folders.push((subject, folder));
-            }),
-            Record::Excluded { id, is_folder } => self.with(&Id::default(), subject, |own, _| {
-                let key = keys.key(if is_folder { NoteKind::Folder } else { NoteKind::File }, &id);
-                own.add(keys, key, None);
-                own.excluded.extend(is_folder.then_some(key));
             }),
             Record::Grant(it) => {
                 self.with(&it.owner.clone(), subject, |own, subject| own.grants.push((subject, it)))
@@ -220,10 +201,12 @@ impl Survey {
     }
 }
 
-fn header_in(first: Option<Entry>) -> Result<Header> {
+fn name_in(first: Option<Entry>) -> Result<String> {
     let advice = r#"an export begins with a line like {"type": "source", "name": "old-system"}"#;
     match first.map(|entry| entry.record) {
-        Some(Ok(Record::Source(header))) if (1..=LABEL_SIZE_MAX).contains(&header.name.len()) => Ok(header),
+        Some(Ok(Record::Source(header))) if (1..=LABEL_SIZE_MAX).contains(&header.name.len()) => {
+            Ok(header.name)
+        }
         Some(Err(e)) => Err(Error::invalid(format!("{advice}, but of this one {}", e.message()))),
         _ => Err(Error::invalid(advice)),
     }

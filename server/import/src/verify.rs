@@ -23,7 +23,7 @@ pub async fn file(
 ) -> Result<()> {
     let (pass, mut left) = (item.pass, history(item.pass, here).await?.into_iter());
     // A directory's file may have come by other means, and it has no history to compare.
-    let is_plain = pass.source.is_directory();
+    let is_plain = pass.source.directory_name().is_some();
     for (age, version) in versions.iter().rev().enumerate() {
         let root = root_of_version(pass, version).await.map_err(|e| in_version(e, version))?;
         let is_it = |it: &proto::namespace::Version| {
@@ -55,10 +55,7 @@ pub async fn is_rewritten(
         false => history(pass, here).await?.iter().find(|it| it.id == imported).map(|it| it.content_root),
     };
     let known = &pass.options.known;
-    // A file without a size may have content, of which its state says nothing.
-    let Some(before) = before.filter(|before| found.size == 0 || !known.has(&found, before)) else {
-        return Ok(false);
-    };
+    let Some(before) = before.filter(|before| !known.has(&found, before)) else { return Ok(false) };
     let root = root_of_version(pass, version).await?;
     known.learn(&found, &root);
     Ok(root != before && root != here.content_root)
@@ -85,7 +82,7 @@ async fn history(pass: &Pass, here: &Whereabouts) -> Result<Vec<proto::namespace
     }
 }
 
-pub async fn root_of_version(pass: &Pass, version: &SourceVersion) -> Result<ChunkId> {
+async fn root_of_version(pass: &Pass, version: &SourceVersion) -> Result<ChunkId> {
     if let Some(target) = &version.target {
         return Ok(chunk::chunk_id(target.as_bytes()));
     }

@@ -38,7 +38,7 @@ const KEEPING: [Mutant; 4] =
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 89] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 85] = [
     (Mutant::RouteUnlisted, ["sim", "--lib", "--", "a_route_on_a_folder_above_is_listed"]),
     (Mutant::UnshareOneRoute, ["sim", "--lib", "--", "unsharing_ends_the_routes_below"]),
     (Mutant::HistoryFromZero, ["sim", "--lib", "--", "a_new_member_reads_no_earlier_version"]),
@@ -47,7 +47,6 @@ const SCENARIOS: [(Mutant, [&str; 4]); 89] = [
     (Mutant::CopyOpens, ["sim", "--lib", "--", "a_copy_opens_no_closed_folder"]),
     (Mutant::RewindWidens, ["sim", "--lib", "--", "a_rewind_takes_no_file_out_of_its_closed_folder"]),
     (Mutant::InnerGrantOutlivesTeam, ["sim", "--lib", "--", "leaving_a_team_ends_the_grants_inside_it"]),
-    (Mutant::GiftLeavesNested, ["sim", "--lib", "--", "a_gift_takes_the_shared_folders_in_it_along"]),
     (Mutant::ConflictByNamespace, ["metaserver", "--lib", "--", "a_conflict_is_read_where_its_file_is_now"]),
     (Mutant::RuleOnlyWhenMade, ["metaserver", "--lib", "--", "a_tighter_rule_stops_an_old_link"]),
     (Mutant::RestoredAlone, ["sim", "--lib", "--", "machines_restore_the_same_rows_as_one"]),
@@ -200,12 +199,6 @@ const SCENARIOS: [(Mutant, [&str; 4]); 89] = [
     (Mutant::ApprovalOutlivesPath, ["dav", "--lib", "--", "an_approval_ends_when_path_and_folder_part"]),
     (Mutant::DroppedNote, ["segments", "--lib", "--", "tombstones_last_as_long_as_their_targets"]),
     (Mutant::TrimAhead, ["raft", "--test=replicas", "--", "a_node_catches_up_under_load"]),
-    (
-        Mutant::MoveShowsPartial,
-        ["tree", "--lib", "--", "a_move_that_is_given_up_at_any_step_shows_all_or_nothing"],
-    ),
-    (Mutant::MoveUnlocked, ["tree", "--lib", "--", "what_is_being_moved_does_not_change"]),
-    (Mutant::MoveDropsPins, ["tree", "--lib", "--", "a_move_keeps_the_past_of_its_files"]),
 ];
 
 /// Runs each selected bug on `count` seeds and reports which invariants broke and how often, retrying with

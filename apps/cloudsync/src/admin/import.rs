@@ -9,14 +9,12 @@ use commands::known::known_files;
 use commands::output::{Outcome, describe, size};
 use commands::progress::Bar;
 use device::Session;
-use import::{
-    Count, DirectoryOptions, Finding, FindingKind, ImportMode, ImportOptions, ImportReport, Source,
-};
+use import::{Count, Finding, FindingKind, ImportMode, ImportOptions, ImportReport, Source};
 use serde_json::{Map, json};
 use types::{Error, counted, escape_control_chars};
 
 /// Each with its name in JSON, and its label.
-const COUNTS: [(Count, &str, &str); 17] = [
+const COUNTS: [(Count, &str, &str); 16] = [
     (Count::Accounts, "accounts", "accounts made or disabled"),
     (Count::Passwords, "passwords", "passwords set"),
     (Count::Groups, "groups", "groups made or changed"),
@@ -33,7 +31,6 @@ const COUNTS: [(Count, &str, &str); 17] = [
     (Count::Unchanged, "unchanged", "files without a new version"),
     (Count::Spared, "spared", "files that stay changed or deleted here"),
     (Count::Skipped, "skipped", "left out with a folder, owner or quota"),
-    (Count::Excluded, "excluded", "left out on request"),
 ];
 
 /// Each with its name in JSON, and its heading.
@@ -47,27 +44,12 @@ const KINDS: [(FindingKind, &str, &str); 5] = [
 
 /// Runs the command.
 pub async fn run(session: &Session, args: ImportArgs) -> exit::Result<Outcome> {
-    let ImportArgs {
-        source,
-        users,
-        team,
-        into,
-        exclude,
-        open,
-        encoding,
-        skip_archived,
-        people_only,
-        dry_run,
-        verify,
-        cut_over,
-        yes,
-    } = args;
+    let ImportArgs { source, users, into, people_only, dry_run, verify, yes } = args;
     if people_only && source.to_string_lossy().contains("://") {
         return Err(Failure::usage(Error::invalid("a bucket has no people: leave out --people-only")));
     }
     let known = known_files(&session.env, &source);
-    let directory = DirectoryOptions { into, excluded: exclude, opened: open, encoding };
-    let source = Source::open(&session.env, &source, directory).await?;
+    let source = Source::open(&session.env, &source, into).await?;
     let mode = if verify {
         ImportMode::Verify
     } else if dry_run {
@@ -79,11 +61,8 @@ pub async fn run(session: &Session, args: ImportArgs) -> exit::Result<Outcome> {
     let options = ImportOptions {
         mode,
         users,
-        team,
         is_people_only: people_only,
         may_remove: yes,
-        cuts_over: cut_over,
-        skips_archived: skip_archived,
         variables,
         known: known.clone(),
     };
@@ -93,10 +72,10 @@ pub async fn run(session: &Session, args: ImportArgs) -> exit::Result<Outcome> {
         Box::pin(import::run((session.cluster.clone(), session.blocks()), source, options, progress)).await;
     bar.finish();
     known.save(&*session.env.disk, !verify && report.as_ref().is_ok_and(|report| report.stopped.is_none()));
-    Ok(outcome(&report?, mode, cut_over))
+    Ok(outcome(&report?, mode))
 }
 
-fn outcome(report: &ImportReport, mode: ImportMode, cuts_over: bool) -> Outcome {
+fn outcome(report: &ImportReport, mode: ImportMode) -> Outcome {
     let count_of = |kind| report.finding_counts.get(&kind).copied().unwrap_or(0);
     let mut text = String::new();
     for (kind, _, heading) in KINDS.into_iter().filter(|(kind, ..)| count_of(*kind) > 0) {
@@ -144,11 +123,6 @@ fn outcome(report: &ImportReport, mode: ImportMode, cuts_over: bool) -> Outcome 
         }
         _ if pending > 0 => (Exit::Unsafe, format!("The source no longer has {}.", counted(pending, "item"))),
         _ if left > 0 => (Exit::Error, format!("This pass has left out {}.", counted(left, "item"))),
-        _ if differences > 0 => (
-            Exit::Degraded,
-            "The source has changed since this pass: make it read-only, and cut over again.".to_owned(),
-        ),
-        _ if cuts_over => (Exit::Ok, "The move is complete: all of the source has arrived.".to_owned()),
         _ => (Exit::Ok, "This pass is complete.".to_owned()),
     };
     let counts = COUNTS

@@ -13,11 +13,10 @@ use commands::output::{Outcome, describe, length, size, time};
 use device::Session;
 use proto::archive::ControlArchive;
 use proto::audit_chain::AuditHash;
-use proto::gifts::HeldVolume;
 use proto::holds::Destruction;
 use proto::protection::{ControlProtection, Erasure};
 use serde_json::{Value, json};
-use types::{ChunkId, Error, Login, PartitionId, Result, counted, hex, printable};
+use types::{ChunkId, Error, Login, PartitionId, Result, counted, hex};
 
 pub use holds::hold;
 
@@ -67,7 +66,6 @@ pub async fn run(session: &Session, command: AdminProtection) -> exit::Result<Ou
 /// Erases a person, or previews that.
 pub async fn erase(session: &Session, login: &Login, yes: bool) -> exit::Result<Outcome> {
     let tenant = session.cluster.fetch_account(login).await?.tenant;
-    let holdings = session.cluster.list_holdings(login).await?;
     let Erasure { namespaces, comments, held, .. } =
         session.cluster.erase_person(login, tenant, !yes).await?;
     if !held.is_empty() {
@@ -84,21 +82,18 @@ pub async fn erase(session: &Session, login: &Login, yes: bool) -> exit::Result<
         0
     };
     let comments = comments.saturating_sub(kept);
-    let mut note = match spared.is_empty() {
+    let note = match spared.is_empty() {
         true => String::new(),
         false => format!(
             "\nSome comments stay until the erasure is repeated without a hold: {}.",
             spared.join("; ")
         ),
     };
-    note.extend(holdings.iter().filter_map(HeldVolume::reprieve).map(|why| format!("\n{}", printable(why))));
     let what =
         format!("{login}, with {} and {}", counted(namespaces, "namespace"), counted(comments, "comment"));
     if !yes {
-        let erasable = holdings.iter().filter(|found| found.is_erasable());
-        let paths: String = erasable.map(|found| format!("\n  {}", printable(&found.path))).collect();
         return Err(Failure::refused(format!(
-            "this would erase {what}, beyond any restore: add --yes to do it{paths}{note}"
+            "this would erase {what}, beyond any restore: add --yes to do it{note}"
         )));
     }
     let archive = session.cluster.control_archive(ControlArchive::Show).await?.target;

@@ -17,7 +17,6 @@ import type {
   ServiceParameters,
   TeamCreated,
   TeamParameters,
-  TeamUpdate,
 } from './schema';
 
 export interface AccountFilter {
@@ -56,8 +55,8 @@ export function createTeam(body: TeamParameters): Promise<TeamCreated> {
   return callApi('post', '/organisation/teams', { body });
 }
 
-export function changeTeam(login: string, body: TeamUpdate): Promise<void> {
-  return callApi('patch', '/organisation/teams/{login}', { params: { path: { login } }, body });
+export function renameTeam(login: string, name: string): Promise<void> {
+  return callApi('patch', '/organisation/teams/{login}', { params: { path: { login } }, body: { name } });
 }
 
 export function createService(body: ServiceParameters): Promise<void> {

@@ -38,11 +38,8 @@ export const REASONS: Record<ReasonId, Words> = {
   partly_copied: '{path} was only partly copied. Delete that copy before you try again. {cause}',
   copied_without_closed:
     'The copy lacks the folders that are closed to you, such as {path}. The rest was copied.',
-  move_interrupted: 'The move could not be finished. Nothing was lost. {cause}',
+  move_interrupted: 'The move was interrupted, and may have left a copy in the target folder. {cause}',
   moved_without_shares: 'It was moved, but not all of its links and members followed. Check who has access.',
-  being_moved: '{path} is being moved. Try again when that has ended.',
-  stays_with_owner:
-    '{path} is closed or belongs to somebody else, so it cannot go to another owner. Move it out first.',
   before_history: 'The history does not go back that far. Choose a later time.',
   in_future: 'This time is in the future. Choose an earlier one.',
   too_many_changes: 'Too much has changed since then. Choose a later time, or ask an administrator.',
@@ -117,7 +114,6 @@ export const REASONS: Record<ReasonId, Words> = {
     'The team folder was created, but not everybody could be added. Open it and check its members.',
   team_partly_renamed:
     'The team folder was renamed, but some members still have the former name. They can rename it themselves.',
-  team_archived: 'This team folder is archived, so nothing in it can change. Ask an administrator.',
   bad_lines: 'Nothing was imported. Correct the list and try again:',
   list_too_long: 'This list has more than {most} people. Split it, or import it with the command line.',
   mass_removal:

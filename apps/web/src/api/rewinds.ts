@@ -37,6 +37,6 @@ export async function fetchAlarms(): Promise<OpenAlarm[]> {
   return (await callApi('get', '/alarms')).alarms;
 }
 
-export function dismissAlarm({ ns, device }: OpenAlarm): Promise<void> {
-  return callApi('delete', '/alarms/{device}', { params: { path: { device }, query: { ns } } });
+export function dismissAlarm(device: string): Promise<void> {
+  return callApi('delete', '/alarms/{device}', { params: { path: { device } } });
 }

@@ -5,7 +5,6 @@ import type {
   AccessChanged,
   AccessChanges,
   AccessReason,
-  EditorLinks,
   Invitation,
   Invited,
   Link,
@@ -57,14 +56,6 @@ export function fetchRoutes({ ns, path }: Place): Promise<Routes> {
 /** Ends somebody's own access to an item and to all inside it. */
 export function endRoutes({ ns, path }: Place, who: string): Promise<RoutesLeft> {
   return callApi('delete', '/routes', { params: { query: { ns, path, who } } });
-}
-
-export function fetchEditorLinks({ ns, path }: Place): Promise<EditorLinks> {
-  return callApi('get', '/editor-links', { params: { query: { ns, path } } });
-}
-
-export function allowEditorLinks(team: string, are_allowed: boolean): Promise<void> {
-  return callApi('put', '/editor-links', { body: { team, are_allowed } });
 }
 
 export function fetchLinkDemands(): Promise<LinkDemands> {

@@ -72,7 +72,6 @@ export const keys = {
   reach: ({ ns, path }: Place) => ['reach', ns, path],
   allLinks: ['links'],
   links: ({ ns, path }: Place) => ['links', ns, path],
-  editorLinks: ({ ns, path }: Place) => ['links', ns, path, 'editors'],
   linksAbove: ({ ns, path }: Place) => ['links', ns, path, 'above'],
   organisationLinks: (words: string) => ['links', { words }],
   link: (token: string | undefined) => ['link', token],

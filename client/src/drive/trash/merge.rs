@@ -14,7 +14,7 @@ use crate::drive::volumes::add_mounts;
 use crate::drive::{Drive, DriveVolume, Volumes};
 use crate::limits::DRIVE_READ_COUNT_MAX;
 
-/// A drive whose trash is shown: one of the caller's, or a received folder.
+/// A drive whose trash is shown: the caller's, or a received folder.
 #[derive(Debug)]
 pub struct Source {
     /// Its path in the caller's drive.
@@ -124,7 +124,7 @@ impl Drive {
                 Ok(volumes) if nested.contains(&volumes.top().id) => {}
                 Ok(volumes) => {
                     nested.extend(volumes.iter().map(|volume| volume.id));
-                    sources.push(Source { top, is_received: !volumes.is_own_drive, volumes });
+                    sources.push(Source { top, volumes, is_received: true });
                 }
                 Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => {}
                 Err(e) => return Err(e),

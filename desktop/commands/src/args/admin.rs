@@ -10,8 +10,8 @@ use types::{ChunkId, Identity, NamespaceName, TokenId};
 
 use super::backup::AdminBackup;
 use super::import::ImportArgs;
-use super::organisation::{AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam, AdminTenant};
-use super::people::{AdminUser, AuditRequest, BreakGlassRequest};
+use super::organisation::{AdminDirectory, AdminLink, AdminRules, AdminService, AdminTeam};
+use super::people::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest};
 use super::plan::PlanArgs;
 use super::protection::{AdminArchive, AdminHold, AdminProtection};
 use super::regions::{AdminLayout, AdminRegion};

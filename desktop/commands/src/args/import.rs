@@ -10,12 +10,10 @@ const HELP: &str = "\
 Run it again to resume, and to carry what has changed in the source since. It never overwrites what was changed here, \
 and never writes to the source. The AWS_ variables give access to the source's buckets.
 
-The exit code is 1 if something was not imported, 3 if --verify or --cut-over finds a difference, and 4 if only removals are left, \
+The exit code is 1 if something was not imported, 3 if --verify finds a difference, and 4 if only removals are left, \
 which need --yes.
 
 Examples:
-  cloudsync admin import /mnt/nas/finance --team Finance --exclude @eaDir
-  cloudsync admin import /mnt/nas/finance --team Finance --exclude @eaDir --cut-over
   cloudsync admin import /mnt/dropbox --user ann --into /Dropbox
   cloudsync admin import export.jsonl --dry-run
   cloudsync admin import export.jsonl --user ann --user bob --yes
@@ -31,24 +29,9 @@ pub struct ImportArgs {
     /// The account that gets a directory or a bucket; for an export, import only this account's files, and repeat it for more
     #[arg(long = "user", value_name = "LOGIN")]
     pub users: Vec<String>,
-    /// The team folder that gets a directory
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["users", "people_only"])]
-    pub team: Option<String>,
-    /// The folder that gets a directory's contents, instead of the top of the home or the team folder
+    /// The folder that gets a directory's contents, instead of the top of the home
     #[arg(long, value_name = "PATH", value_parser = folder)]
     pub into: Option<Path>,
-    /// Leave out a directory's entries that match, as in .gitignore; repeat it for more
-    #[arg(long, value_name = "PATTERN")]
-    pub exclude: Vec<String>,
-    /// Let members read a directory's private files and folders that match; repeat it for more
-    #[arg(long, value_name = "PATTERN")]
-    pub open: Vec<String>,
-    /// The encoding of a directory's names that are not UTF-8, such as windows-1252
-    #[arg(long, value_name = "NAME")]
-    pub encoding: Option<String>,
-    /// Do without the versions that a bucket has in an archive tier, and the keys whose newest version is there
-    #[arg(long)]
-    pub skip_archived: bool,
     /// Import only an export's accounts, passwords and groups
     #[arg(long, conflicts_with = "into")]
     pub people_only: bool,
@@ -58,9 +41,6 @@ pub struct ImportArgs {
     /// Change nothing, read all content of the source, and list every difference
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     pub verify: bool,
-    /// Run a directory's last pass, read all of it again to see that nothing is missing, and refuse further passes
-    #[arg(long, conflicts_with_all = ["dry_run", "verify", "people_only"])]
-    pub cut_over: bool,
     /// Also trash the files, delete the object versions and disable the accounts that the source no longer has
     #[arg(long)]
     pub yes: bool,

@@ -1,20 +1,11 @@
 //! Commands for an organisation's team folders, service accounts, rules, links and directories.
 
-use clap::{ArgGroup, Args, Subcommand};
+use clap::{Args, Subcommand};
 use device::NamespaceRef;
-use types::{GroupName, Login, NamespaceName, Principal};
+use types::{GroupName, Login, Principal};
 
 use super::people::{PasswordArgs, Quota, bytes, group, login, principal, quota};
-use super::values::{namespace, namespace_ref};
-
-/// Commands of `admin tenant`.
-#[derive(Debug, Subcommand)]
-pub enum AdminTenant {
-    /// Create a tenant with its own encryption keys and deduplication scope
-    Create,
-    /// List tenants
-    List,
-}
+use super::values::namespace_ref;
 
 /// Commands of `admin team`.
 #[derive(Debug, Subcommand)]
@@ -46,57 +37,8 @@ pub enum AdminTeam {
         /// The new name
         name: String,
     },
-    /// List team folders, each with its size and state
+    /// List team folders; `access` changes their members, and `admin user quota` their quota
     List,
-    /// Change a team folder's members and settings; the others stay as they are
-    Set(Box<TeamChanges>),
-    /// Make a team folder read-only; `restore` undoes that
-    Archive {
-        /// Its name, or the login name of its account
-        team: String,
-    },
-    /// Take a team folder from its members and pause its links; it is purged after 30 days, unless it is held
-    Delete {
-        /// Its name, or the login name of its account
-        team: String,
-        /// Apply the change; by default, only preview it
-        #[arg(long)]
-        yes: bool,
-    },
-    /// Bring back a team folder that is deleted or archived, with its members and links
-    Restore {
-        /// Its name, or the login name of its account
-        team: String,
-    },
-}
-
-/// Arguments of `admin team set`.
-#[derive(Debug, Args)]
-#[command(group = ArgGroup::new("changes").required(true).multiple(true))]
-pub struct TeamChanges {
-    /// Its name, or the login name of its account
-    pub team: String,
-    /// Who decides on its members: a login name, or group/NAME; can be repeated
-    #[arg(long = "manager", value_name = "WHO", value_parser = principal, group = "changes")]
-    pub managers: Vec<Principal>,
-    /// Who can change its files; can be repeated
-    #[arg(long = "editor", value_name = "WHO", value_parser = principal, group = "changes")]
-    pub editors: Vec<Principal>,
-    /// Who can read its files; can be repeated
-    #[arg(long = "viewer", value_name = "WHO", value_parser = principal, group = "changes")]
-    pub viewers: Vec<Principal>,
-    /// Who is no member any more; can be repeated
-    #[arg(long = "remove", value_name = "WHO", value_parser = principal, group = "changes")]
-    pub removed: Vec<Principal>,
-    /// Storage quota, such as 1TB, or `none`
-    #[arg(long, value_name = "SIZE", value_parser = quota, group = "changes")]
-    pub quota: Option<Quota>,
-    /// Let its members' S3 keys reach it as a folder bucket, which keeps this name
-    #[arg(long, value_name = "NAME", value_parser = namespace, group = "changes")]
-    pub bucket: Option<NamespaceName>,
-    /// Whether its editors may have view links
-    #[arg(long, value_name = "allowed|forbidden", value_parser = is_allowed, group = "changes")]
-    pub editor_links: Option<bool>,
 }
 
 /// Commands of `admin service`.
@@ -249,10 +191,6 @@ fn either(text: &str, yes: &str, no: &str) -> Result<bool, String> {
 
 fn is_required(text: &str) -> Result<bool, String> {
     either(text, "required", "optional")
-}
-
-pub(super) fn is_allowed(text: &str) -> Result<bool, String> {
-    either(text, "allowed", "forbidden")
 }
 
 fn is_forbidden(text: &str) -> Result<bool, String> {

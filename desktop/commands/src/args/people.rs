@@ -365,9 +365,6 @@ pub enum AdminUser {
         /// Login name of the successor
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         to: Login,
-        /// Let the successor adopt the public links, whose addresses go on working
-        #[arg(long)]
-        keep_links: bool,
         /// Apply the change; by default, only preview it
         #[arg(long)]
         yes: bool,
@@ -463,7 +460,7 @@ pub enum AdminUser {
     },
     /// Write all accounts as CSV: login,name,email,tenant,quota,state
     Export,
-    /// Create accounts from CSV with the columns of `export`, and `groups`; nothing is imported if any line is invalid
+    /// Create accounts from CSV with the columns of `export`; nothing is imported if any line is invalid
     Import(ImportRequest),
 }
 
@@ -475,7 +472,7 @@ pub struct ImportRequest {
     /// Also change the accounts that exist; an empty cell keeps its value
     #[arg(long)]
     pub update: bool,
-    /// Like --update; also disable whoever came from an earlier list and is missing, and end the memberships that a line's groups omit
+    /// Like --update, and disable whoever came from an earlier list and is missing
     #[arg(long)]
     pub complete: bool,
     /// Mail each new person a link for choosing a password, instead of printing one
@@ -489,6 +486,15 @@ pub struct ImportRequest {
 /// A limit, or none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quota(pub Option<u64>);
+
+/// Commands of `admin tenant`.
+#[derive(Debug, Subcommand)]
+pub enum AdminTenant {
+    /// Create a tenant with its own encryption keys and deduplication scope
+    Create,
+    /// List tenants
+    List,
+}
 
 /// Arguments of `admin audit`.
 #[derive(Clone, Debug, Args)]

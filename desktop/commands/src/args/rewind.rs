@@ -21,7 +21,7 @@ Examples:
 
 /// Arguments of `rewind`.
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("what").required(true).args(["ago", "to", "undo", "list", "alarm"]))]
+#[command(group = ArgGroup::new("what").required(true).args(["ago", "to", "undo", "list"]))]
 pub struct RewindArgs {
     /// Folder or file, in the cluster or in a synced folder; in a bucket, a key or a folder of keys
     #[arg(value_parser = remote_or_local(), default_value = "/")]
@@ -38,9 +38,6 @@ pub struct RewindArgs {
     /// Undo your colleagues' edits too
     #[arg(long, group = "whose")]
     pub everyone: bool,
-    /// Undo what the device with this id has done since each of its alarms began, in all folders
-    #[arg(long, value_name = "DEVICE", conflicts_with_all = ["whose", "path"])]
-    pub alarm: Option<u64>,
     /// Take back an earlier rewind
     #[arg(long, value_name = "ID", conflicts_with = "whose")]
     pub undo: Option<u64>,

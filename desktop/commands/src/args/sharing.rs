@@ -128,7 +128,7 @@ pub enum LinkCommand {
         #[arg(long, value_name = "FILE", conflicts_with_all = ["password", "password_stdin"])]
         out: Option<PathBuf>,
     },
-    /// List your links, everybody's to your files, and those that you can adopt
+    /// List your links, and everybody's to your files
     List,
     /// Show a link's recent uses
     Log {
@@ -139,20 +139,6 @@ pub enum LinkCommand {
     Resume {
         /// Link id, as listed
         id: u64,
-    },
-    /// Take over a link into a team folder that you manage, after its maker has left; its address stays
-    Adopt {
-        /// Link id, as listed
-        id: u64,
-    },
-    /// Decide whether the editors of a team folder that you manage may have view links
-    Editors {
-        /// The team folder, in the cluster or in a synced folder
-        #[arg(value_parser = remote_or_local())]
-        path: RemoteOrLocal,
-        /// `allowed`, or `forbidden`, which pauses those that they have
-        #[arg(value_name = "allowed|forbidden", value_parser = super::organisation::is_allowed, action = clap::ArgAction::Set)]
-        are_allowed: bool,
     },
     /// Revoke a link immediately
     Remove {

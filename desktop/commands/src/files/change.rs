@@ -175,12 +175,8 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
     let drive = session.drive().await?;
     let found = drive.entry(path).await?;
     let entry = found.stored();
-    let is_drive = entry.mount().is_some()
-        && session.is_own_home()
-        && found.volume.id() == drive.top().id()
-        && !drive.own_drives(found.volume.id(), &found.inner_path).await?.is_empty();
     let is_own = match entry.mount() {
-        Some(id) => is_drive || drive.is_nested(&found, id).await?,
+        Some(id) => drive.is_nested(&found, id).await?,
         None => entry.is_dir(),
     };
     let contents = if is_own { drive.contents(path).await? } else { None };
@@ -192,8 +188,7 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
     let done =
         drive.apply(Op::Remove { path: path.clone(), expect: Expect::Inode(entry.inode), recursive }).await?;
     let shown = printable(path.to_string());
-    let has_closed = is_drive || done.namespace.is_some();
-    if let Some(shared) = entry.mount().filter(|_| !has_closed) {
+    if let Some(shared) = entry.mount().filter(|_| done.namespace.is_none()) {
         let text = format!(
             "removed {shown} from here only; its contents and other users are unaffected; to bring it back: cloudsync restore {}",
             quoted(path)
@@ -214,7 +209,7 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
         json["namespace"] = shared.0.into();
     }
     let ended = format!("what was shared in {shown} is closed to its members and links until it is restored");
-    Ok(Outcome { warnings: Vec::from_iter(has_closed.then_some(ended)), ..Outcome::ok(text, json) })
+    Ok(Outcome { warnings: Vec::from_iter(done.namespace.map(|_| ended)), ..Outcome::ok(text, json) })
 }
 
 /// How much space a removal will free and when, as text and as a timestamp.

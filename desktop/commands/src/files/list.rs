@@ -68,19 +68,13 @@ pub async fn restore_past(session: &Session, path: &Path, ago: Duration) -> Resu
     let (parent, name) = path.split_last().unzip();
     let drive = session.drive().await?;
     let (mut past, parent) = drive.past(&parent.unwrap_or_default(), time_ago(session, ago)).await?;
-    let PastRestored { change_count, new_modes, failures } = past.restore_path(&parent, name).await?;
+    let PastRestored { change_count, failures } = past.restore_path(&parent, name).await?;
     let shown = printable(path.to_string());
     let text = match failures.is_empty() {
         true => format!("restored {shown} to its earlier state"),
         false => format!("restored {shown} only in part, with {}", counted(change_count, "change")),
     };
-    let files = Vec::from_iter(new_modes.iter().map(ToString::to_string));
-    let warn = |file: &String| {
-        format!("{} has other permissions now: those of its restored version", printable(file))
-    };
-    let warnings = Vec::from_iter(files.iter().map(warn));
-    let json = json!({ "path": path.to_string(), "changes": change_count, "permissions_changed": files });
-    Ok(Outcome { warnings, ..Outcome::ok(text, json) }.leaving(failures))
+    Ok(Outcome::ok(text, json!({ "path": path.to_string(), "changes": change_count })).leaving(failures))
 }
 
 async fn list_dir(
@@ -170,7 +164,7 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
     };
     let (files, dirs, bytes) = match found.contents {
         Some(own) => {
-            let totals = drive.owned_totals(namespace.id(), &at, own).await?;
+            let totals = drive.totals(namespace.id(), &at, own).await?.totals;
             (totals.files, totals.dirs, totals.bytes)
         }
         None => (1, 0, found.entry.size),

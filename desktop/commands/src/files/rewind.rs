@@ -1,9 +1,9 @@
 //! `rewind` and `alarm`: undoes changes since a time, and shows the alarms that suggest it.
 
-use client::drive::{Drive, DriveRewind, RewindJobs};
+use client::drive::RewindJobs;
 use device::{NamespaceRef, Session};
 use proto::directory::PeopleQuery;
-use proto::protection::{Alarm, AlarmKind, AlarmStanding, FoundAlarm};
+use proto::protection::{Alarm, AlarmKind};
 use proto::rewind::{RewindAction, RewindPreview, RewindTally, Undoing};
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login, Millis, Path, Principal, Result, counted, printable};
@@ -33,19 +33,11 @@ const BUCKET_EFFECTS: [&str; 8] = {
     effects
 };
 
-/// What to do about the entries that the rewind of one person or device keeps.
-const WORKED_ON: &str =
-    "What is kept was not undone, since others have worked on it: restore its versions, or use --everyone.\n";
-
 /// Previews, runs or lists rewinds.
 pub async fn rewind(session: &Session, args: &RewindArgs) -> exit::Result<Outcome> {
-    let outcome = match args.alarm {
-        Some(device) => Box::pin(undo_alarms(session, DeviceId(device), args)).await?,
-        None => {
-            crate::sync::at_path(session, &args.path, async |session, path| run(session, path, args).await)
-                .await?
-        }
-    };
+    let outcome =
+        crate::sync::at_path(session, &args.path, async |session, path| run(session, path, args).await)
+            .await?;
     // Somebody who has left can still have made changes, so only a login without any is looked up.
     if let Some(login) = args.by.as_ref().filter(|_| outcome.json["changes"] == 0)
         && session.cluster.find_people(None, PeopleQuery::Logins(vec![login.clone()])).await?.is_empty()
@@ -79,54 +71,20 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         _ if args.everyone => Undoing::Everyone,
         _ => Undoing::Own,
     };
-    let advice = match undoing {
+    let remedy = match undoing {
         Undoing::Own | Undoing::Everyone => "To undo other people's changes too, use --everyone or --by.\n",
-        _ => WORKED_ON,
+        _ => {
+            "What is kept was not undone, since others have worked on it: restore its versions, or use --everyone.\n"
+        }
     };
     let me = login.map_or_else(|| session.principal(), |login| Ok(Principal::User(login)))?;
-    let rewind = drive.rewind(path, at, undoing, &me.to_string()).await?;
-    Box::pin(carry_out(session, (&rewind, Some(&drive)), (shown, at), advice, args)).await
-}
-
-async fn undo_alarms(session: &Session, device: DeviceId, args: &RewindArgs) -> Result<Outcome> {
-    let mut alarms = session.cluster.find_alarms(Some(device)).await?;
-    let is_told = !alarms.is_empty();
-    alarms.retain(|found| found.standing > AlarmStanding::Member);
-    if is_told && alarms.is_empty() {
-        return Err(Error::denied("the folder's managers answer this alarm: ask one of them"));
-    }
-    let drive = if session.login().is_ok() { Some(session.drive().await?) } else { None };
-    let rewind = DriveRewind::of_alarms(&session.cluster, drive.as_ref(), &alarms).await?;
-    let at = alarms.first().map(|found| found.alarm.since).unwrap_or_default();
-    let mut outcome =
-        Box::pin(carry_out(session, (&rewind, None), (Path::root(), at), WORKED_ON, args)).await?;
-    for found in alarms.iter().filter(|found| found.is_partial) {
-        outcome.text += &format!(
-            "The device has also changed folders{} that you may not change. Unless they are archived, {} can run this \
-             command, and so can an administrator with a credential file.\n",
-            place_of(found),
-            found.alarm.author
-        );
-        outcome.exit = if args.dry_run { outcome.exit } else { Exit::Error };
-    }
-    Ok(outcome)
-}
-
-/// Previews or runs a rewind. With a drive, one that finds nothing to do fails unless its path exists.
-async fn carry_out(
-    session: &Session,
-    (rewind, drive): (&DriveRewind<'_>, Option<&Drive>),
-    (path, at): (Path, Millis),
-    remedy: &str,
-    args: &RewindArgs,
-) -> Result<Outcome> {
+    let (rewind, path) = (drive.rewind(path, at, undoing, &me.to_string()).await?, shown);
     let effects = if rewind.is_of_bucket() { BUCKET_EFFECTS } else { EFFECTS };
-    let refuse_if_idle = async |tally: &RewindTally| match drive
-        .filter(|_| *tally == RewindTally::default() && !rewind.is_of_bucket())
-    {
-        Some(drive) => refuse_missing(drive, &path).await,
-        None => Ok(()),
-    };
+    let refuse_if_idle =
+        async |tally: &RewindTally| match *tally == RewindTally::default() && !rewind.is_of_bucket() {
+            true => refuse_missing(&drive, &path).await,
+            false => Ok(()),
+        };
     if args.dry_run || !args.yes {
         let preview = rewind.preview().await?;
         refuse_if_idle(&preview.tally).await?;
@@ -154,16 +112,9 @@ async fn carry_out(
     let title =
         format!("rewound {} to {}: {}", printable(path.to_string()), time(at), changes(&summary.tally));
     let mut text = describe(&title, &summary, effects);
-    if summary.tally.change_count() > 0 && !rewind.is_outside(jobs.first().scope.request.namespace) {
-        let what = if args.alarm.is_some() { "the alarm" } else { "the time" };
-        text += &format!("To take it back, run this command with `--undo {id} --yes` in place of {what}.\n");
-    }
-    for (top, job) in jobs.0.iter().filter(|(_, job)| rewind.is_outside(job.scope.request.namespace)) {
-        let (top, namespace) = (printable(top.to_string()), job.scope.request.namespace);
-        text += &format!(
-            "To take it back in {top}: cloudsync --namespace id:{namespace} rewind --undo {} --yes\n",
-            job.id
-        );
+    if summary.tally.change_count() > 0 {
+        text +=
+            &format!("To take it back, run this command with `--undo {id} --yes` in place of the time.\n");
     }
     Ok(with_verdict(Outcome::ok(text, job_json(&jobs, &summary)), &summary.tally, remedy))
 }
@@ -270,80 +221,47 @@ fn listing(all: &[RewindJobs]) -> Outcome {
     Outcome::ok(table.render(), all.iter().map(|jobs| job_json(jobs, &jobs.summary())).collect())
 }
 
-/// ` in NAME`, unless the alarm is about a home.
-fn place_of(found: &FoundAlarm) -> String {
-    if found.name.is_empty() { String::new() } else { format!(" in {}", printable(&found.name)) }
-}
-
-/// All that the caller is told of, or with `--namespace`, those about that one's owner.
-async fn open_alarms(session: &Session) -> Result<Vec<FoundAlarm>> {
-    if session.has_default_namespace() {
-        return session.cluster.find_alarms(None).await;
-    }
-    let alarms = session.cluster.list_alarms(session.namespace_id().await?).await?;
-    let standing = AlarmStanding::Steward;
-    let found =
-        |alarm| FoundAlarm { alarm, standing, name: String::new(), folders: Vec::new(), is_partial: false };
-    Ok(alarms.into_iter().filter(|alarm| !alarm.is_dismissed).map(found).collect())
-}
-
-async fn dismiss(session: &Session, device: DeviceId, mut alarms: Vec<FoundAlarm>) -> Result<Outcome> {
-    alarms.retain(|found| found.alarm.device == device);
-    if alarms.is_empty() {
-        session.cluster.dismiss_alarm(session.namespace_id().await?, device).await?;
-    }
-    let (own, others): (Vec<_>, Vec<_>) =
-        alarms.iter().partition(|found| found.standing == AlarmStanding::Steward);
-    for found in &own {
-        session.cluster.dismiss_alarm(found.alarm.namespace, device).await?;
-    }
-    let stays = |found: &FoundAlarm| {
-        format!("the alarm{} stays until its owner or a manager dismisses it", place_of(found))
-    };
-    if let (true, Some(first)) = (own.is_empty(), others.first()) {
-        return Err(Error::denied(stays(first)));
-    }
-    let outcome =
-        Outcome::ok(format!("dismissed the alarm about device {device}"), json!({ "device": device.0 }));
-    Ok(Outcome { warnings: others.into_iter().map(stays).collect(), ..outcome })
-}
-
 /// Runs an `alarm` subcommand.
 pub async fn alarm(session: &Session, command: AlarmCommand) -> Result<Outcome> {
-    let alarms = open_alarms(session).await?;
+    let home = session.namespace_id().await?;
+    let mut alarms = session.cluster.list_alarms(home).await?;
     if let AlarmCommand::Dismiss { device } = command {
-        return dismiss(session, DeviceId(device), alarms).await;
+        session.cluster.dismiss_alarm(home, DeviceId(device)).await?;
+        return Ok(Outcome::ok(
+            format!("dismissed the alarm about device {device}"),
+            json!({ "device": device }),
+        ));
     }
+    alarms.retain(|alarm| !alarm.is_dismissed);
     let devices = match session.login() {
         Ok(login) if !alarms.is_empty() => session.cluster.list_devices(login).await.unwrap_or_default(),
         _ => Vec::new(),
     };
     let name_of =
         |alarm: &Alarm| devices.iter().find(|device| device.id == alarm.device).map(|device| &device.name);
-    let command = |found: &FoundAlarm| {
-        (found.standing > AlarmStanding::Member).then(|| rules::notices::remedy(found.alarm.device))
+    let place = |alarm: &Alarm| match alarm.namespace == home && session.has_default_namespace() {
+        true => String::new(),
+        false => format!(" --namespace id:{}", alarm.namespace),
     };
-    let as_text = |found: &FoundAlarm| {
-        let Alarm { device, author, example, kind, count, since, .. } = &found.alarm;
-        let did = if *kind == AlarmKind::Encryption { "encrypted" } else { "deleted" };
-        let name =
-            name_of(&found.alarm).map(|name| format!(" (\"{}\")", printable(name))).unwrap_or_default();
-        let example =
-            if example.is_empty() { String::new() } else { format!(", such as {}", printable(example)) };
-        let advice = command(found).map_or_else(
-            || "Your devices hold its changes back until a manager answers.".to_owned(),
-            |command| format!("If you did not mean it, sign the device out, and run: {command}"),
+    let command = |alarm: &Alarm| {
+        format!("cloudsync{} rewind / --device {} --to {} --yes", place(alarm), alarm.device, alarm.since.0)
+    };
+    let as_text = |alarm: &Alarm| {
+        let (did, files) = (
+            if alarm.kind == AlarmKind::Encryption { "encrypted" } else { "deleted" },
+            counted(alarm.count, "file"),
         );
-        let (files, place, since) = (counted(*count, "file"), place_of(found), time(*since));
-        format!(
-            "device {device}{name} of {author} has {did} at least {files}{place} since {since}{example}.\n  {advice}\n"
-        )
+        let (Alarm { device, author, example, .. }, since) = (alarm, time(alarm.since));
+        let name = name_of(alarm).map(|name| format!(" (\"{}\")", printable(name))).unwrap_or_default();
+        let what = format!(
+            "device {device}{name} of {author} has {did} at least {files} since {since}, such as {}",
+            printable(example)
+        );
+        format!("{what}.\n  If you did not mean it, sign the device out, and run: {}\n", command(alarm))
     };
-    let as_json = |found: &FoundAlarm| {
-        let alarm = &found.alarm;
+    let as_json = |alarm: &Alarm| {
         json!({
             "namespace": alarm.namespace.0,
-            "folder": found.name,
             "device": alarm.device.0,
             "device_name": name_of(alarm),
             "by": alarm.author,
@@ -352,7 +270,7 @@ pub async fn alarm(session: &Session, command: AlarmCommand) -> Result<Outcome> 
             "raised_ms": alarm.raised.0,
             "files": alarm.count,
             "example": alarm.example,
-            "rewind": command(found),
+            "rewind": command(alarm),
         })
     };
     let (text, exit) = match alarms.is_empty() {

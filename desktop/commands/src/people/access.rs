@@ -44,10 +44,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
         }
         AccessCommand::Give { owner, yes } => {
             if !yes {
-                let text = format!(
-                    "this would give namespace {namespace} to {owner}, with the shared folders in it, their trash and their \
-                     history: add --yes to do it"
-                );
+                let text = format!("this would give namespace {namespace} to {owner}: add --yes to do it");
                 return Err(Failure::refused(text));
             }
             let heir = session.grantees(vec![Principal::User(owner.clone())]).await?.remove(0).to_string();

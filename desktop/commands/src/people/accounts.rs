@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use client::Export;
 use client::roster::to_csv;
-use device::{NamespaceRef, Session};
+use device::Session;
 use proto::accounts::{AccountChange, AccountInfo, CreateAccount, login_slot};
 use proto::audit::{AuditEvent, AuditFilter, BreakGlass};
 use proto::keys::{CreateTenant, ListKeys};
@@ -31,12 +30,6 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
     let change = async |login: &Login, change: AccountChange, text: String| {
         change_account(session, login, change, text).await
     };
-    // The command itself says what else is wrong.
-    if let Some(login) = subject(&command)
-        && let Ok(record) = cluster.fetch_person(login).await
-    {
-        record.refuse_if_team()?;
-    }
     match command {
         AdminUser::Create { login, name, email, tenant, quota, out, password } => {
             let password = if password.password_stdin { Some(read_password(password, "")?) } else { None };
@@ -46,9 +39,7 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
         AdminUser::List => list(session).await,
         AdminUser::Guests => organisation::guests(session).await,
         AdminUser::Show { login } => show(session, login).await,
-        AdminUser::HandOver { login, to, keep_links, yes } => {
-            organisation::hand_over(session, &login, &to, keep_links, yes).await
-        }
+        AdminUser::HandOver { login, to, yes } => organisation::hand_over(session, &login, &to, yes).await,
         AdminUser::Rename { login, name } => {
             cluster.rename_person(&login, &name).await?;
             let text = format!("{login} signs in as {}", printable(&name));
@@ -123,34 +114,6 @@ pub async fn user(session: &Session, command: AdminUser, format: Format) -> exit
     }
 }
 
-/// The existing account that a command is about, unless that may be a team's.
-fn subject(command: &AdminUser) -> Option<&Login> {
-    use AdminUser as U;
-    match command {
-        U::Disable { login }
-        | U::HandOver { login, .. }
-        | U::Rename { login, .. }
-        | U::Welcome { login }
-        | U::Promote { login }
-        | U::Confirm { login }
-        | U::Delete { login, .. }
-        | U::Secure { login }
-        | U::ResetCodes { login }
-        | U::Reset { login }
-        | U::Link { login, .. } => Some(login),
-        U::Show { .. }
-        | U::Quota { .. }
-        | U::Enable { .. }
-        | U::Erase { .. }
-        | U::Create { .. }
-        | U::List
-        | U::Guests
-        | U::Invite
-        | U::Export
-        | U::Import(_) => None,
-    }
-}
-
 /// Changes an account, and shows any new password below the text.
 async fn change_account(
     session: &Session,
@@ -211,13 +174,6 @@ async fn show(session: &Session, login: Login) -> exit::Result<Outcome> {
     }
     text.extend(source.iter().map(|source| format!("\n  from       {source}")));
     (json["user_name"], json["source"]) = (person.user_name().into(), source.into());
-    let mut left = Export::handed_over(cluster, &login).await?;
-    left.retain(|found| found.top == found.id);
-    for found in &left {
-        text += &format!("\n  has left   {} (id:{}) to {}", printable(&found.path), found.id, found.owner);
-    }
-    json["handed_over"] =
-        left.iter().map(|it| json!({ "namespace": it.id.0, "name": it.path, "owner": it.owner })).collect();
     let reached = cluster.list_reach(&Principal::User(login.clone())).await?;
     let (mut names, mut files) = (
         organisation::named(session, &reached).await,
@@ -392,14 +348,9 @@ pub async fn break_glass(session: &Session, request: BreakGlassRequest) -> exit:
     let namespace = session.namespace_id().await?;
     let BreakGlassRequest { reason, valid } = request;
     let valid_ms = valid.as_millis() as u64;
-    session.cluster.break_glass(BreakGlass { namespace, reason: reason.clone(), valid_ms }).await?;
-    let left = match &session.name {
-        NamespaceRef::Home(login) => session.cluster.open_handed_over(login, &reason, valid_ms).await?,
-        _ => 0,
-    };
-    let more = if left > 0 { ", and what its person has handed over," } else { "" };
+    session.cluster.break_glass(BreakGlass { namespace, reason, valid_ms }).await?;
     let text = format!(
-        "you can read namespace id:{namespace}{more} for {} minutes; this is recorded in the audit log",
+        "you can read namespace id:{namespace} for {} minutes; this is recorded in the audit log",
         valid_ms / 60_000
     );
     Ok(Outcome::ok(text, json!({ "namespace": namespace.0, "valid_seconds": valid.as_secs() })))

@@ -13,8 +13,9 @@ use env::{Disk, OpenMode};
 use futures::TryStreamExt;
 use proto::audit::AuditEvent;
 use proto::groups::GroupMember;
+use proto::shares::ReachedNamespace;
 use serde_json::{Value, json};
-use types::{Error, ErrorKind, GroupName, Login, NamespaceId, Path, Principal, Result, TenantId, counted};
+use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantId, counted};
 
 use super::link::link_json;
 use super::report::{account_json, audit_event_json, device_json, reached_json};
@@ -57,12 +58,9 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
         disk.write_atomic(&dir.join(name), text.as_bytes()).map_err(with_dir)?;
     }
     let mut report = TreeReport::default();
-    let owned = reached.into_iter().filter(|namespace| namespace.owner == who.to_string());
-    let mut all = Vec::from_iter(owned.map(|namespace| (namespace.id, namespace.name)));
-    all.extend(Export::handed_over(cluster, &login).await?.into_iter().map(|left| (left.id, left.name)));
-    for (id, name) in all {
-        if cluster.find_object_bucket(&name).await?.is_none() {
-            report.add(files(session, id, name, &dir.join("files")).await);
+    for namespace in reached.iter().filter(|namespace| namespace.owner == who.to_string()) {
+        if cluster.find_object_bucket(&namespace.name).await?.is_none() {
+            report.add(files(session, namespace, &dir.join("files")).await);
         }
     }
     history(session, &login, dir, &mut report).await?;
@@ -183,10 +181,11 @@ fn membership(group: &GroupName, own: &GroupMember) -> Value {
 }
 
 /// Downloads a namespace into its own directory and reports unreadable entries.
-async fn files(session: &Session, id: NamespaceId, name: String, dir: &LocalPath) -> TreeReport {
-    let name = if name.is_empty() { format!("id-{id}") } else { name };
+async fn files(session: &Session, namespace: &ReachedNamespace, dir: &LocalPath) -> TreeReport {
+    let name =
+        if namespace.name.is_empty() { format!("id-{}", namespace.id) } else { namespace.name.clone() };
     let local_path = dir.join(local_name(&name));
-    let source = Arc::new(Namespace::of(session.cluster.clone(), id));
+    let source = Arc::new(Namespace::of(session.cluster.clone(), namespace.id));
     let mut report = TreeReport::default();
     let top = match source.describe(&Path::root()).await {
         Ok(Some(found)) => found.entry,

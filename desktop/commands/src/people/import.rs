@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use client::roster::{RosterScope, from_saved_csv};
+use client::roster::{RosterScope, from_csv};
 use client::{read_named_file, read_piped_file};
 use device::Session;
 use serde_json::json;
-use types::{Error, Login, counted};
+use types::{Error, Login, counted, decode_text_file};
 
 use crate::args::ImportRequest;
 use crate::exit::{self, Failure};
@@ -25,7 +25,8 @@ pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<O
         (false, true) => RosterScope::Changes,
         (false, false) => RosterScope::Additions,
     };
-    let rosters = from_saved_csv(&bytes, scope).map_err(|e| Failure::usage(e.context(file.display())))?;
+    let rosters = decode_text_file(&bytes).and_then(|text| from_csv(&text, scope));
+    let rosters = rosters.map_err(|e| Failure::usage(e.context(file.display())))?;
     let mut report = session.cluster.import_accounts(&rosters, !dry_run).await?;
     if welcome && !dry_run {
         session.cluster.welcome_created(&mut report).await;
@@ -47,38 +48,16 @@ pub async fn import(session: &Session, request: ImportRequest) -> exit::Result<O
         let verb = if dry_run { format!("would {verb}") } else { format!("{verb}d") };
         lines.push(format!("{verb} {}", logins.join(", ")));
     }
-    let mut memberships = Vec::new();
-    for it in &report.memberships {
-        let verb = match (it.joins, dry_run) {
-            (true, true) => "would join",
-            (true, false) => "joined",
-            (false, true) => "would leave",
-            (false, false) => "left",
-        };
-        lines.push(format!("{} {verb} {}", it.login, it.group));
-        memberships.push(json!({ "login": it.login.as_str(), "group": it.group, "joins": it.joins }));
-    }
     let created = report
         .created
         .iter()
         .map(|(login, password)| json!({ "login": login.as_str(), "password": password }));
     let failures = Vec::from_iter(report.problems.iter().map(|e| e.message().to_owned()));
-    let json = json!({
-        "created": Vec::from_iter(created),
-        "changed": changed,
-        "disabled": disabled,
-        "memberships": memberships,
-        "failures": failures,
-        "warnings": report.warnings,
-    });
+    let json = json!({ "created": Vec::from_iter(created), "changed": changed, "disabled": disabled, "failures": failures });
     let mut outcome = Outcome::ok(lines.join("\n"), json);
     outcome.warnings = report.warnings;
     if report.problems.iter().any(Error::is_transient) {
         outcome.warnings.push("run the import again; existing accounts are kept".to_owned());
-        let has_groups = rosters.iter().flat_map(|it| &it.people).any(|it| !it.groups.is_empty());
-        if has_groups && scope == RosterScope::Additions {
-            outcome.warnings.push("add --update, so that those join their groups too".to_owned());
-        }
     }
     Ok(outcome.leaving(report.problems))
 }

@@ -4,13 +4,12 @@ use client::NewLink;
 use client::line::token_line;
 use device::{NamespaceRef, Session};
 use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkInfo, LinkRule, LinkUse};
-use proto::teams::TeamChange;
 use serde_json::{Value, json};
 use types::{DeviceId, Error, Login};
 
 use super::ask::{prompt_hidden, read_password};
 use super::devices::{remove, save_token};
-use crate::args::{LinkCommand, PasswordArgs, RemoteOrLocal};
+use crate::args::{LinkCommand, PasswordArgs};
 use crate::exit;
 use crate::output::{Outcome, Table, time};
 use crate::sync::at_path;
@@ -33,12 +32,6 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
             session.cluster.resume_link(DeviceId(id), LinkEdit::default()).await?;
             return Ok(Outcome::ok(format!("link {id} is resumed"), json!({ "link": id })));
         }
-        LinkCommand::Adopt { id } => {
-            let new = session.cluster.adopt_link(DeviceId(id), &login).await?;
-            let text = format!("link {id} is yours, as link {new}, and has the address that it had");
-            return Ok(Outcome::ok(text, json!({ "link": new.0 })));
-        }
-        LinkCommand::Editors { path, are_allowed } => return editors(session, &path, are_allowed).await,
         LinkCommand::Remove { id } => {
             let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
             return remove(session, &creator, Some(DeviceId(id))).await;
@@ -82,30 +75,11 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     Ok(Outcome::ok(format!("wrote {shown}: {created}"), json!({ "credentials": shown, "link": id.0 })))
 }
 
-async fn editors(session: &Session, path: &RemoteOrLocal, are_allowed: bool) -> exit::Result<Outcome> {
-    let found = at_path(session, path, async |session, path| {
-        let (namespace, at) = session.namespace().await?.follow(path).await?;
-        let entry = namespace.stat(&at).await?;
-        let entry = entry.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
-        let team = session.cluster.fetch_team(entry.mount().unwrap_or(namespace.id())).await?;
-        team.map(|team| team.folder).ok_or_else(|| Error::invalid(format!("{path} is not in a team folder")))
-    });
-    let folder = found.await?;
-    session.cluster.change_team(folder, TeamChange::EditorLinks(are_allowed)).await?;
-    let text = format!(
-        "the editors of this team folder may {}have view links",
-        if are_allowed { "" } else { "not " }
-    );
-    Ok(Outcome::ok(text, json!({ "namespace": folder.0, "editor_links": are_allowed })))
-}
-
 /// A row for each link. `own` is not named as their creator.
 pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
     let mut table =
         Table::new(&["id", "name", "opens", "as", "password", "downloads", "since", "ends", "by", "for"]);
-    for LinkDetails { info: link, by, terms, is_lapsed, is_paused, is_orphaned, stopped_by, until, .. } in
-        links
-    {
+    for LinkDetails { info: link, by, terms, is_lapsed, is_paused, stopped_by, until, .. } in links {
         table.row([
             link.id.to_string(),
             link.name.clone(),
@@ -119,7 +93,6 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
             },
             time(link.created),
             match (*is_lapsed, *is_paused, *stopped_by) {
-                _ if *is_orphaned => "paused: a manager can adopt it".to_owned(),
                 (true, ..) => "ended".to_owned(),
                 (false, true, _) => "paused".to_owned(),
                 (false, false, Some(rule)) => format!("stopped: {}", explain(rule).1),
@@ -136,7 +109,6 @@ pub fn listing(links: &[LinkDetails], own: Option<&Login>) -> Outcome {
         json["token"] = link.token.as_ref().map(token_line).into();
         json["is_lapsed"] = link.is_lapsed.into();
         json["is_paused"] = link.is_paused.into();
-        json["is_orphaned"] = link.is_orphaned.into();
         json["stopped_by"] = link.stopped_by.map(|rule| explain(rule).0).into();
         json["expires_ms"] = link.until.map(|end| end.0).into();
         json

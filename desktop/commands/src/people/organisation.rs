@@ -1,19 +1,53 @@
-//! Administration of service accounts, guests, leavers, links and directories.
+//! Administration of team folders, service accounts, guests, leavers, links and directories.
 
+use client::NewTeam;
 use client::line::token_line;
 use device::Session;
 use proto::accounts::{AccountChange, AccountState, CreateDevice, DeviceKind, DeviceToken};
 use proto::links::LinkScope;
 use proto::roster::{AccountKind, PeopleFilter};
-use proto::shares::ReachedNamespace;
+use proto::shares::{AccessRole, ReachedNamespace};
 use serde_json::json;
 use types::{DeviceId, Error, Login, Principal, TenantId, counted, printable};
 
 use super::report::{account_json, quota_text, reached_json, state_word};
 use super::{devices, key, link};
-use crate::args::{AdminDirectory, AdminLink, AdminService};
+use crate::args::{AdminDirectory, AdminLink, AdminService, AdminTeam};
 use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table, describe, time};
+
+/// Runs an `admin team` subcommand.
+pub async fn team(session: &Session, command: AdminTeam) -> exit::Result<Outcome> {
+    let (name, managers, editors, viewers, quota, from) = match command {
+        AdminTeam::Create { name, managers, editors, viewers, quota, from } => {
+            (name, managers, editors, viewers, quota, from)
+        }
+        AdminTeam::Rename { team, name } => return rename_team(session, &team, name.trim()).await,
+        AdminTeam::List => return list(session, AccountKind::Team, false).await,
+    };
+    let mut new = NewTeam::default();
+    for (who, role) in
+        [(viewers, AccessRole::Viewer), (editors, AccessRole::Editor), (managers, AccessRole::Manager)]
+    {
+        for who in session.cluster.find_addressees(who).await? {
+            new.members.push((who?.who, role));
+        }
+    }
+    if let Some(from) = from {
+        new.folder = Some(session.find_existing(&from).await?);
+    }
+    (new.name, new.quota) = (name.clone(), quota);
+    let (login, folder) = session.cluster.create_team(TenantId::FIRST, new).await?;
+    let text =
+        format!("{} is the team folder id:{folder}, and the account {login} has its quota", printable(name));
+    Ok(Outcome::ok(text, json!({ "login": login.as_str(), "namespace": folder.0 })))
+}
+
+async fn rename_team(session: &Session, team: &str, name: &str) -> exit::Result<Outcome> {
+    let login = session.cluster.rename_team(team, name).await?;
+    let text = format!("the team folder of {login} is now called {}", printable(name));
+    Ok(Outcome::ok(text, json!({ "login": login.as_str(), "name": name })))
+}
 
 /// Runs an `admin service` subcommand.
 pub async fn service(session: &Session, command: AdminService) -> exit::Result<Outcome> {
@@ -61,7 +95,7 @@ async fn list(session: &Session, kind: AccountKind, only_guests: bool) -> exit::
     let logins = Vec::from_iter(found.iter().map(|record| record.info.login.clone()));
     let used = super::report::used(session, logins).await;
     let (mut table, mut values) =
-        (Table::new(&["login", "name", "state", ">quota", "invited by"]), Vec::new());
+        (Table::new(&["login", "name", "state", ">quota", "folder", "invited by"]), Vec::new());
     for record in found {
         let (info, folder, inviter) =
             (record.info, record.profile.folder, record.invited_by.map(|by| by.to_string()));
@@ -69,26 +103,22 @@ async fn list(session: &Session, kind: AccountKind, only_guests: bool) -> exit::
         let mut json = account_json(&info, used);
         (json["namespace"], json["invited_by"]) = (folder.map(|id| id.0).into(), inviter.clone().into());
         values.push(json);
-        let state = state_word(info.state).to_owned();
+        let (state, folder) =
+            (state_word(info.state).to_owned(), folder.map(|id| format!("id:{id}")).unwrap_or_default());
         table.row([
             info.login.to_string(),
             info.name,
             state,
             quota_text(info.quota, used),
+            folder,
             inviter.unwrap_or_default(),
         ]);
     }
-    Ok(Outcome::ok(table.without_empty(&["quota", "invited by"]).render(), values.into()))
+    Ok(Outcome::ok(table.without_empty(&["quota", "folder", "invited by"]).render(), values.into()))
 }
 
 /// Runs `admin user hand-over`.
-pub async fn hand_over(
-    session: &Session,
-    login: &Login,
-    heir: &Login,
-    keeps_links: bool,
-    yes: bool,
-) -> exit::Result<Outcome> {
+pub async fn hand_over(session: &Session, login: &Login, heir: &Login, yes: bool) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     let heirs = session.members(vec![Principal::User(heir.clone())]).await?;
     let heir = if let [Principal::User(found)] = &heirs[..] { found } else { heir };
@@ -102,36 +132,21 @@ pub async fn hand_over(
     if !yes {
         let links =
             counted(cluster.find_links(LinkScope::Creator(login.clone())).await?.len() as u64, "link");
-        let ended = match keeps_links {
-            true => format!("devices and keys, pass on those of their {links} that {heir} may have"),
-            false => format!("{links}, devices and keys"),
-        };
-        let mut all = cluster.list_holdings(login).await?;
-        all.retain(|found| !found.is_handed_over && !found.name.starts_with('~'));
-        let names: String =
-            all.iter().map(|it| format!(", {} (id:{})", printable(&it.path), it.id)).collect();
+        let names: String = named(session, &owned).await.iter().map(|name| format!(", {name}")).collect();
         return Err(Failure::refused(format!(
-            "this would disable {login}, end their {ended}, and give {heir} their files{names}, with their \
-             trash and history: add --yes to do it"
+            "this would disable {login}, end their {links}, devices and keys, and give {heir} their files{names}. Files in \
+             their trash may stay behind: add --yes to do it"
         )));
     }
     if cluster.fetch_account(login).await?.state == AccountState::Active {
         cluster.change_account(login, AccountChange::Disable).await?;
     }
     let partly = |e: Error| e.context(format!("{login} is disabled, but the hand-over has to be run again"));
-    let count = cluster.hand_over(login, heir, keeps_links).await.map_err(partly)?;
-    let mut text = format!(
+    let count = cluster.hand_over(login, heir).await.map_err(partly)?;
+    let text = format!(
         "{login} cannot sign in any more, and {heir} has taken over {}",
         counted(count as u64, "folder")
     );
-    let waiting =
-        cluster.find_links(LinkScope::Creator(login.clone())).await.unwrap_or_default().len() as u64;
-    if waiting > 0 {
-        text += &format!(
-            "\nPaused in team folders, until a manager runs `cloudsync link adopt`: {}",
-            counted(waiting, "link")
-        );
-    }
     let owned = Vec::from_iter(owned.iter().map(reached_json));
     Ok(Outcome::ok(
         text,
@@ -143,8 +158,7 @@ pub async fn hand_over(
 pub async fn named(session: &Session, all: &[ReachedNamespace]) -> Vec<String> {
     let mut names = Vec::new();
     for found in all {
-        let name = session.cluster.name_of_folder(found).await.filter(|name| !name.is_empty());
-        let name = name.unwrap_or_else(|| "a folder".to_owned());
+        let name = session.cluster.name_of_folder(found).await.unwrap_or_default();
         names.push(format!("{} (id:{})", printable(name), found.id));
     }
     names

@@ -149,6 +149,7 @@ impl Engine {
         self.denied.remove(&id);
         self.retimed.remove(&id);
         self.holds.forget(id);
+        self.pass_shares_on(id)?;
         self.set_sent(id, None)
     }
 

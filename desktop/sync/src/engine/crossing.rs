@@ -21,15 +21,12 @@ use crate::status::ActivityKind;
 use crate::trees::Trees;
 
 impl Engine {
-    /// Moves the item to another namespace, with its history. If the user may only copy it, it is detached instead.
+    /// Moves the item to another namespace, with its history. If the cluster refuses, it is detached instead.
     pub(super) fn push_crossing(&mut self, id: ItemId, item: &Item) -> StepResult {
         let (local, remote) = (item.node(Side::Local)?, item.node(Side::Remote)?);
         let to = local.at.clone();
         let ((from, source), (namespace, target)) = (self.locate(&remote.at)?, self.locate(&to)?);
-        // No closed folder goes to another drive.
-        if from.slot() != namespace.slot()
-            && self.store.subtree(Side::Remote, id)?.iter().any(|below| self.holds.closed.contains(below))
-        {
+        if from.slot() != namespace.slot() {
             return self.detach(id, item);
         }
         if let Some(other) = self.change_below(id)? {

@@ -1,16 +1,16 @@
 //! Sends local changes to the cluster. Every operation names the entry and version that it expects (I-CAS).
 
 use chunk::manifest::content_root;
-use client::{SharingLoss, StoredFile};
+use client::StoredFile;
 use env::mutant::Mutant;
 use futures::future::FutureExt;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
 use proto::seen::Seen;
-use rules::refusal::{Refusal, ends_access, may_copy_instead, outcome};
+use rules::refusal::{Refusal, ends_access, outcome};
 use types::{Error, ErrorKind, InodeId, Millis, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
-use crate::commit::BatchPurpose;
+use crate::commit::{BatchPurpose, ItemForwards};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Item, ItemId, Location, ROOT, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
@@ -104,21 +104,30 @@ impl Engine {
             return Ok(());
         }
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
-        self.await_copies(id, item)?;
+        let forwards = self.forwards(id, item)?;
         // If the file is put back from now on, it is a new one, which this deletion does not concern.
         self.store.edit(id, |item| item.fingerprint = None)?;
-        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false }, None)
+        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false }, None)?;
+        self.commits.add_forwards(id, forwards);
+        Ok(())
     }
 
-    /// A shared folder goes as a whole, so it waits for the copies of all that it holds.
-    fn await_copies(&self, top: ItemId, item: &Item) -> StepResult {
+    /// The copies of what goes with an item. A shared folder goes as a whole, so it waits for all of them.
+    fn forwards(&self, top: ItemId, item: &Item) -> StepResult<ItemForwards> {
+        let mut all = ItemForwards::new();
         for id in item.successor.map_or(Ok(Vec::new()), |_| self.store.subtree(Side::Remote, top))? {
-            let Some(successor) = self.store.item(id)?.successor else { continue };
-            if self.store.find(successor)?.is_some_and(|copy| copy.entry.is_none()) {
-                return Err(StepFailure::After(successor));
+            let old = self.store.item(id)?;
+            let Some(successor) = old.successor else { continue };
+            let Some(copy) = self.store.find(successor)? else { continue };
+            let new = copy.entry.as_ref().ok_or(StepFailure::After(successor))?.inode;
+            let own = (self.locate(&old.node(Side::Remote)?.at)?.0, old.remote_entry()?.inode);
+            for (namespace, inode) in
+                old.mount().zip(self.journal.inode_of(&self.store, id)?).into_iter().chain([own])
+            {
+                all.entry(namespace).or_default().push((inode, new));
             }
         }
-        Ok(())
+        Ok(all)
     }
 
     /// `arrives` is the location that gets a new entry, if one does.
@@ -195,29 +204,9 @@ impl Engine {
             // Without a confirmation, only an access that has always been there will do.
             let seen = self.journal.pairing(request.namespace).seen.unwrap_or(Seen(Millis(0)));
             let remote = self.remote.clone();
-            let send = async move {
-                let loss = request.sharing_loss(&*remote).await;
-                Event::Committed(number, loss, request.send(&*remote, seen).await)
-            };
-            self.jobs.push(send.boxed());
+            self.jobs
+                .push(async move { Event::Committed(number, request.send(&*remote, seen).await) }.boxed());
         }
-    }
-
-    /// Tells the user that a move which has succeeded has ended links.
-    pub(super) fn note_loss(&mut self, number: u64, loss: SharingLoss) -> Result<()> {
-        let kind = match loss {
-            SharingLoss::Certain => ActivityKind::SharingEnded,
-            SharingLoss::Unknown => ActivityKind::SharingUnknown,
-            _ => return Ok(()),
-        };
-        let id = self.commits.batch(number).and_then(|batch| batch.items.first().copied());
-        if let Some(id) = id
-            && self.store.find(id)?.is_some()
-        {
-            let path = self.shown_path(id)?;
-            self.note_path(path, kind);
-        }
-        Ok(())
     }
 
     pub(super) fn committed(&mut self, number: u64, results: Result<Vec<Result<Done>>>) -> Result<()> {
@@ -232,7 +221,7 @@ impl Engine {
                 }
                 return Ok(());
             }
-            // The caller may not change both namespaces.
+            // The caller may not change both namespaces, or they are too far apart for one command.
             Err(error) if is_crossing && matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => {
                 vec![Err(error)]
             }
@@ -254,7 +243,7 @@ impl Engine {
         for (id, outcome) in items.into_iter().zip(outcomes) {
             if let Err(error) = outcome {
                 self.set_sent(id, None)?;
-                if is_crossing && may_copy_instead(&error) {
+                if is_crossing {
                     self.uncrossable.insert(id);
                 } else {
                     self.refused(id, &error)?;

@@ -24,7 +24,6 @@ pub(super) struct Replay<'a> {
     pub creating: &'a mut BTreeMap<Location, ItemId>,
     pub retimed: &'a mut Vec<ItemId>,
     pub ending: &'a mut BTreeMap<ItemId, NamespaceId>,
-    pub former: &'a BTreeMap<InodeId, Vec<InodeId>>,
     pub store: &'a mut Store,
     pub top: ItemId,
     /// The namespaces from which files on this device were split off, each with the new one.
@@ -64,7 +63,6 @@ impl Replay<'_> {
         }
         let is_shallow = self.follower().shallow.contains(&dir);
         for entry in &page.entries {
-            self.recognise(dir, entry)?;
             let is_current = is_shallow && self.own_item(entry.inode)?.is_some();
             self.recheck_other_holder(entry.inode)?;
             let Some(id) = self.put(dir, entry)? else { continue };
@@ -198,7 +196,6 @@ impl Replay<'_> {
         let Some(dir) = (if is_top { Some(self.top) } else { self.own_item(dir)? }) else {
             return self.remove_inode(entry.inode); // It is outside the synced folder.
         };
-        self.recognise(dir, entry)?;
         let known = self.store.with_remote_inode(entry.inode)?;
         let was_there =
             known.map_or(Ok(false), |id| Ok::<_, Error>(self.store.item(id)?.remote.is_some()))?;
@@ -210,25 +207,6 @@ impl Replay<'_> {
         if let Some(id) = self.put(dir, entry)?.filter(|_| entry.is_dir() && may_have_contents && !was_there)
         {
             self.follower().list(id);
-        }
-        Ok(())
-    }
-
-    /// Gives an item the new id that a move to another owner has given its entry, so that it moves with its unsent work. A
-    /// shared folder arrives as a directory.
-    fn recognise(&mut self, dir: ItemId, entry: &Entry) -> Result<()> {
-        let Some(former) = self.former.get(&entry.inode) else { return Ok(()) };
-        if self.store.with_remote_inode(entry.inode)?.is_some() {
-            return Ok(());
-        }
-        for old in former {
-            if let Some(id) = self.store.with_remote_inode(*old)?.filter(|id| ![ROOT, self.top].contains(id))
-                && self.store.lineage(Side::Remote, dir)?.iter().all(|(above, _)| *above != id)
-            {
-                self.store.edit(id, |item| item.entry = Some(RemoteEntry::from(entry)))?;
-                // The record of its removal may be still to come, and would not find it under its new id.
-                return self.remove(id);
-            }
         }
         Ok(())
     }

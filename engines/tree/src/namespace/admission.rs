@@ -49,9 +49,7 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
         C::Retention(R::Erase { slot, .. } | R::Release { slot, .. }) => *slot,
         C::Retention(R::Undelete(namespace)) | C::Rewind(namespace, _) => namespace.slot(),
-        C::Move(namespace, ..) => namespace.slot(),
         C::EndLocks(locks) => locks.first()?.0.slot(),
-        C::Drive(change) => change.slot(),
         C::DeliverAudit(..) => Slot::default(),
         C::OnDevice(_, command) | C::Audited(_, command) | C::AsAccessor(_, command) => {
             return slot_of(command);

@@ -2,7 +2,7 @@
 
 use types::FeatureLevel;
 
-use super::{documents, locks, objects, people, protection, rewind, row, sharing, transit};
+use super::{documents, locks, objects, people, protection, rewind, row, sharing};
 use crate::failure::Halt;
 use crate::moving::custody;
 
@@ -16,6 +16,5 @@ pub fn canonical(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8
     let known = known.or_else(|| protection::canonical_of(key, value, level));
     let known = known.or_else(|| rewind::canonical_of(key, value, level));
     let known = known.or_else(|| locks::canonical_of(key, value, level));
-    let known = known.or_else(|| transit::row::canonical_of(key, value, level));
     known.unwrap_or_else(|| row::canonical_of(key, value, level))
 }

@@ -1,15 +1,13 @@
 //! The namespace catalog: create (in the name's slot), look up, list, transfer and delete.
 
-use env::mutant::Mutant;
 use kv::Read;
 use proto::catalog::{NamespaceInfo, NamespacePage, name_slot};
-use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
+use proto::command::LEVEL_KEEP;
 use proto::indexing::HeadPage;
 use proto::shares::{AccessGrant, AccessRole};
 use types::limits::NAMESPACE_PAGE_COUNT_MAX;
 use types::{Error, InodeId, Millis, NamespaceId, NamespaceName, Path, Principal, Result, Slot, TenantId};
 
-use super::drive::volumes_within;
 use super::new::add_namespace;
 use super::people::quota_lease;
 use super::protection::gate::{self, Clearance, Loss};
@@ -18,9 +16,8 @@ use super::read::{below, client_read, each_in_table, first_in_table, namespace_r
 use super::retention::key::{PendingErase, of_pending_erase, of_retention};
 use super::retention::queue_erase;
 use super::row::{NamespaceRow, Pointer};
-use super::sharing::row::RootRow;
-use super::sharing::trashed::{self, counted_bytes};
-use super::sharing::{heritage, nesting};
+use super::sharing::nesting;
+use super::sharing::trashed::counted_bytes;
 use super::{key, people, sharing};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -44,10 +41,7 @@ pub fn create(
 ) -> Result<NamespaceId, Failure> {
     let slot = name_slot(name);
     let name_key = key::of_name(slot, name);
-    if let Some(id) = load::<NamespaceId>(draft, &name_key)? {
-        if id.slot() != slot {
-            return refuse(Error::exists(format!("{name} is a team's bucket: choose another name")));
-        }
+    if let Some(id) = load(draft, &name_key)? {
         let known = namespace_row(draft, id)?;
         if known.owner == owner {
             return Ok(id);
@@ -63,20 +57,9 @@ pub fn create(
     Ok(id)
 }
 
-/// Transfers a namespace with the shared folders in it and in its trash, and ends the access that it inherits. Below
-/// level 17, those keep their owner.
+/// Transfers ownership of a namespace.
 pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Result<(), Failure> {
-    if draft.at.level < LEVEL_NEWEST {
-        return transfer(draft, id, owner, true);
-    }
-    trashed::must_be_live(draft, id)?;
-    let mut attempt = draft.attempt();
-    for inner in owned_volumes(&attempt, id)? {
-        transfer(&mut attempt, inner, owner.clone(), inner == id)?;
-    }
-    let changes = attempt.into_changes();
-    draft.absorb(changes);
-    Ok(())
+    transfer(draft, id, owner, true)
 }
 
 /// Transfers a namespace and its owner's shared folders inside it, which keep their places. No member loses access. With
@@ -101,17 +84,9 @@ pub fn give_folder(
         until: None,
     };
     let former = Principal::parse(&row.owner).ok().filter(|_| owner_stays).map(manager);
-    let takes_trash = attempt.at.level >= LEVEL_NEWEST;
-    let volumes = if takes_trash { owned_volumes(&attempt, id)? } else { owned_within(&attempt, id)? };
-    for inner in volumes {
+    for inner in owned_within(&attempt, id)? {
         transfer(&mut attempt, inner, owner.to_owned(), inner == id)?;
-        let is_closed = match takes_trash {
-            true => {
-                RootRow::inheritance_disabled(&attempt, namespace_row(&attempt, inner)?.root)? == Some(true)
-            }
-            false => sharing::above(&attempt, inner)?.is_empty(),
-        };
-        if inner == id || is_closed {
+        if inner == id || sharing::above(&attempt, inner)?.is_empty() {
             let above = if inner == id { &above[..] } else { &[] };
             people::keep_access(&mut attempt, inner, above, former.iter().cloned().collect())?;
         }
@@ -121,17 +96,7 @@ pub fn give_folder(
     Ok(())
 }
 
-/// The shared folders of a namespace's owner in it and in its trash, innermost first, and then itself.
-pub(super) fn owned_volumes(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>, Failure> {
-    let (owner, mut found) = (namespace_row(state, id)?.owner, Vec::new());
-    for volume in volumes_within(state, id)?.into_iter().rev() {
-        let is_left = volume != id && Mutant::GiftLeavesNested.is_planted();
-        found.extend((!is_left && namespace_row(state, volume)?.owner == owner).then_some(volume));
-    }
-    Ok(found)
-}
-
-/// The same without the trash, as level 16 gives them.
+/// The shared folders of a namespace's owner inside it, innermost first, and then itself.
 fn owned_within(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>, Failure> {
     let row = namespace_row(state, id)?;
     let mounts =
@@ -144,30 +109,21 @@ fn owned_within(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>, F
 /// The bytes that would change their owner with a namespace.
 pub fn given_bytes(state: &dyn Read, id: NamespaceId) -> Result<u64> {
     let bytes = |id| Ok(counted_bytes(state, id, &namespace_row(state, id)?)?);
-    client_read(|| owned_volumes(state, id)?.into_iter().map(bytes).sum())
+    client_read(|| owned_within(state, id)?.into_iter().map(bytes).sum())
 }
 
-/// Makes a shared folder the top of a drive. Its mounts may be indexed by the namespaces around it, where nobody looks
-/// once it has left them.
-pub(super) fn leave_place(draft: &mut Draft<'_>, id: NamespaceId, root: InodeId) -> Result<(), Failure> {
+/// The mounts in a shared folder may be indexed by the namespaces around it, where nobody looks once it has left them.
+fn index_mounts(draft: &mut Draft<'_>, id: NamespaceId, root: InodeId) -> Result<(), Failure> {
     let origins = nesting::origins(draft, id, root)?;
     if draft.at.level >= LEVEL_KEEP && origins.len() > 1 {
         for mount in nesting::mounts_below(draft, (id, root), &Path::root(), &origins)? {
             draft.put(sharing::key::of_mount(mount.holder, mount.target, mount.inode), &Pointer);
         }
     }
-    if draft.at.level >= LEVEL_NEWEST && origins.len() > 1 {
-        for volume in volumes_within(draft, id)? {
-            if let Some(found) = trashed::row_of(draft, volume)? {
-                draft.put(sharing::key::of_mount(found.holder, volume, found.mount), &Pointer);
-            }
-        }
-    }
-    Ok(sharing::detach(draft, id, root)?)
+    Ok(())
 }
 
-/// Changes the owner of one namespace.
-pub(super) fn transfer(
+fn transfer(
     draft: &mut Draft<'_>,
     id: NamespaceId,
     owner: String,
@@ -179,11 +135,8 @@ pub(super) fn transfer(
         quota_lease::charge(draft, id.slot(), &owner, bytes)?;
         quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
         if leaves_place {
-            leave_place(draft, id, row.root)?;
-        }
-        // A drive in the trash can only return with the mount that took it there.
-        if trashed::row_of(draft, id)?.is_none() {
-            heritage::change(draft, id, |row| row.seat = None)?;
+            index_mounts(draft, id, row.root)?;
+            sharing::detach(draft, id, row.root)?;
         }
         legal_hold::outlast_owner(draft, id, &row)?;
     }
@@ -214,18 +167,14 @@ fn mark_deleted(
     row: NamespaceRow,
 ) -> Result<(), Failure> {
     clearance.check(draft, &key::of_namespace(id))?;
-    name_key(id, &row).into_iter().for_each(|key| draft.delete(key));
+    if let Ok(name) = NamespaceName::parse(&row.name) {
+        draft.delete(key::of_name(name_slot(&name), &name));
+    }
     let bytes = counted_bytes(draft, id, &row)?;
     quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
     let deleted = Some(draft.at.time);
     draft.put(key::of_namespace(id), &NamespaceRow { deleted, ..row });
     Ok(())
-}
-
-/// Where a namespace's name is noted. That of a team's bucket is in another slot, and stays.
-fn name_key(id: NamespaceId, row: &NamespaceRow) -> Option<Vec<u8>> {
-    let name = NamespaceName::parse(&row.name).ok().filter(|name| name_slot(name) == id.slot())?;
-    Some(key::of_name(id.slot(), &name))
 }
 
 /// The owner of a namespace, also of a deleted one.
@@ -245,7 +194,7 @@ pub fn undelete(draft: &mut Draft<'_>, id: NamespaceId) -> Result<(), Failure> {
     if row.deleted.is_none() {
         return Ok(());
     }
-    let name_key = name_key(id, &row);
+    let name_key = NamespaceName::parse(&row.name).ok().map(|name| key::of_name(name_slot(&name), &name));
     if name_key.as_ref().map(|key| load::<NamespaceId>(draft, key)).transpose()?.flatten().is_some() {
         return refuse(Error::exists(format!(
             "another namespace is called {} now: delete that first",

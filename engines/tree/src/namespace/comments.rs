@@ -3,16 +3,17 @@
 use chunk::manifest::Manifest;
 use kv::{Order, Read};
 use proto::comments::{ChangeMentions, Comment, CommentChange, CommentCommand, Mention, MentionChange};
-use types::{Error, InodeId, Login, Millis, Name, NamespaceId, Path, Result};
+use types::{Error, InodeId, Login, Millis, NamespaceId, Result};
 
 use super::documents::row::{MentionsRow, of_comment, of_mentions};
 use super::holder::find_in_place;
 use super::key::rows_of_inode;
-use super::locks;
 use super::people::row::AccountRow;
 use super::protection::gate::{self, Clearance, Loss};
 use super::read::client_read;
+use super::sharing::past::{Stop, trail};
 use super::sharing::reach::{ReachJudge, ReachPurpose};
+use super::sharing::row::Source;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{COMMENT_COUNT_MAX, COMMENTS_SIZE_MAX, NOTICE_COUNT_MAX};
@@ -26,7 +27,15 @@ pub fn list_comments(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Mani
 
 /// The time after which a comment's quote is part of somebody's past of a file; `None` if no quote is (I-READERS).
 pub fn reads_quotes_since(reach: ReachJudge<'_>, file: InodeId, hint: NamespaceId) -> Result<Option<Millis>> {
-    reach.since(file, hint, ReachPurpose::History)
+    let mut since = reach.since(file, hint, ReachPurpose::History(""))?;
+    // Whoever has brought the file along has brought its comments too, whoever wrote them.
+    for stop in trail(reach.state, file, hint).map_err(Halt::into_error)? {
+        if let Stop::Arrived(Source::Mover(mover), _) = stop {
+            let moved = reach.since(file, hint, ReachPurpose::History(&mover))?;
+            since = since.zip(moved).map(|(one, other)| one.max(other));
+        }
+    }
+    Ok(since)
 }
 
 pub(super) fn all(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Manifest>>, Halt> {
@@ -42,11 +51,7 @@ pub(super) fn all(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Manifes
 /// Applies a change. Each is idempotent.
 pub fn change(draft: &mut Draft<'_>, command: CommentCommand) -> Result<(), Failure> {
     let CommentCommand { file, id, actor, can_manage, change } = command;
-    let entry = find_in_place(draft, file)?;
-    if locks::is_in_transit(draft, file.inode)? {
-        let shown = Name::parse(&entry.name).and_then(|name| Path::root().join(name));
-        return refuse(locks::being_moved(&shown.map_err(Failure::Refused)?));
-    }
+    find_in_place(draft, file)?;
     let (comments, now) = (all(draft, file.inode)?, draft.at.time);
     let find = |id| comments.iter().find(|comment| comment.id == id).cloned();
     let comment = match (change, find(id)) {

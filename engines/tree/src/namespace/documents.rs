@@ -25,7 +25,8 @@ use crate::failure::{Failure, Halt, refuse};
 use crate::limits::UPDATE_OVERHEAD_SIZE;
 use crate::row::load;
 pub use read::{
-    StoredDocument, changed_files, document_tail, due_in, has_due_change, list_unsaved, open_document,
+    StoredDocument, changed_files, document_tail, due_in, has_due_change, is_being_edited, list_unsaved,
+    open_document,
 };
 use row::{SnapshotRow, of_document, of_snapshot, of_unsaved, of_update};
 

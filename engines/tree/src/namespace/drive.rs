@@ -14,9 +14,9 @@ use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq};
 use super::key;
 use super::read::{below, client_read, describe_removed, journal_floor, namespace_row, page, tree_row};
 use super::row::{NamespaceRow, RemovedRow, bad_key};
-use super::sharing::key::{of_root, of_seat};
+use super::sharing::key::of_root;
 use super::sharing::nesting::{enclosing, mounts_below, nested_at, origins, position};
-use super::sharing::row::{RootRow, SeatRow};
+use super::sharing::row::RootRow;
 use super::sharing::{folder_name, trashed};
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::VOLUME_PAGE_SIZE_MAX;
@@ -40,8 +40,6 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
             continue;
         };
         let (mut volume, is_closed) = (None, mount.nested.as_ref().is_some_and(|nested| nested.is_closed));
-        let is_seat = mount.nested.is_none()
-            && client_read(|| Ok(load::<SeatRow>(state, &of_seat(mount.inode))?))?.is_some();
         if let Some(nested) = mount.nested
             && may_see(mount.target)?
         {
@@ -56,7 +54,6 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
             trashed: None,
             volume,
             is_closed,
-            is_seat,
         });
     }
     while let Some((holder, above)) = holders.pop().filter(|_| *with_history) {
@@ -73,13 +70,12 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
                     trashed,
                     volume,
                     is_closed: found.is_closed,
-                    is_seat: false,
                 });
             }
         }
     }
     let next = cut_page(&mut mounts, *after);
-    Ok(VolumePage { top: describe(id, &row)?, mounts, is_own_drive: false, next })
+    Ok(VolumePage { top: describe(id, &row)?, mounts, next })
 }
 
 /// Whether an entry is the mount of a closed folder at its own place.
@@ -204,11 +200,6 @@ pub fn link_origins(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId
         let top = enclosing(state, namespace_row(state, id)?.root)?.last().map_or(id, |(top, _)| *top);
         volumes_within(state, top)
     })
-}
-
-/// The namespaces of a drive, also those in its trash. Outer ones come first.
-pub fn drive_volumes(state: &dyn Read, top: NamespaceId) -> Result<Vec<NamespaceId>> {
-    client_read(|| volumes_within(state, top))
 }
 
 /// A namespace, then the shared folders that are nested in it or lie in its trash, at any depth.

@@ -18,38 +18,25 @@ fn key_of(item: InodeId) -> Vec<u8> {
     key::inode(item, Table::Forward, &[])
 }
 
-/// For logs of level 16, in which clients named the copies. It leaves out the items that are not in the namespace.
+/// Leaves out the items that are not in the namespace, since only that was authorized.
 pub fn add(draft: &mut Draft<'_>, id: NamespaceId, pairs: Vec<(InodeId, InodeId)>) -> Result<(), Failure> {
     let root = namespace_row(draft, id)?.root;
     for (item, copy) in pairs {
         if item.slot() == id.slot() && root_above(draft, item)? == Some(root) {
-            let is_known = |row: ForwardRow| row.0.contains(&copy);
-            if item == root && !load::<ForwardRow>(draft, &key_of(root))?.is_some_and(is_known) {
-                check_room(draft, root).inspect_err(|_| draft.clear())?;
+            // Each copy of a shared folder has its members, so none may be forgotten.
+            let ForwardRow(mut copies) =
+                load(draft, &key_of(item))?.filter(|_| item == root).unwrap_or_default();
+            copies.retain(|known| *known != copy);
+            if copies.len() >= FOLDER_COPY_COUNT_MAX {
+                draft.clear();
+                return refuse(Error::invalid(format!(
+                    "this shared folder has been moved to other owners {FOLDER_COPY_COUNT_MAX} times: copy it instead"
+                )));
             }
-            record(draft, item, copy, item == root)?;
+            copies.push(copy);
+            draft.put(key_of(item), &ForwardRow(copies));
         }
     }
-    Ok(())
-}
-
-/// Refuses a shared folder whose root can remember no further copy.
-pub fn check_room(state: &dyn Read, root: InodeId) -> Result<(), Failure> {
-    if load::<ForwardRow>(state, &key_of(root))?.is_some_and(|row| row.0.len() >= FOLDER_COPY_COUNT_MAX) {
-        return refuse(Error::invalid(format!(
-            "this shared folder has been moved to other owners {FOLDER_COPY_COUNT_MAX} times: copy it instead"
-        )));
-    }
-    Ok(())
-}
-
-/// Names an item's latest copy. Each copy of a shared folder has its members, so a root forgets none.
-pub fn record(draft: &mut Draft<'_>, item: InodeId, copy: InodeId, is_root: bool) -> Result<(), Halt> {
-    let known = if is_root { load::<ForwardRow>(draft, &key_of(item))? } else { None };
-    let ForwardRow(mut copies) = known.unwrap_or_default();
-    copies.retain(|other| *other != copy);
-    copies.push(copy);
-    draft.put(key_of(item), &ForwardRow(copies));
     Ok(())
 }
 

@@ -1,22 +1,17 @@
 //! A home's notes of what imports have brought (I-IMPORT). They hold ids and hashes, and give no access.
-//!
-//! They lie under the id of the account's first home, so a hand-over leaves them with the account.
 
 use kv::{Order, Read};
 use proto::import::{ImportKey, ImportNote, ImportedItem, NoteChange, NoteSelection, Whereabouts};
 use proto::namespace::Kind;
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{ChunkId, Error, InodeId, NamespaceId, Path, Result, VersionId};
+use types::{Error, InodeId, NamespaceId, Path, Result, VersionId};
 
 use super::key;
 use super::read::{below, client_read, namespace_row};
-use super::row::{DirentRow, InodeRow, NamespaceRow, bad_key};
-use super::sharing::heritage::first_home;
+use super::row::{DirentRow, InodeRow, bad_key};
 use super::sharing::key::of_root;
 use super::sharing::nesting::{enclosing, position};
 use super::sharing::row::RootRow;
-use super::sharing::teams::team_around;
-use super::sharing::trashed;
 use super::table::Table;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
@@ -31,7 +26,7 @@ pub fn key_of(home: NamespaceId, item: ImportKey) -> Vec<u8> {
 /// Refuses a change that was planned from another note.
 pub fn check(state: &dyn Read, home: NamespaceId, change: &NoteChange) -> Result<(), Failure> {
     namespace_row(state, home)?;
-    match load::<ImportNote>(state, &key_of(first_home(state, home)?, change.key))? == change.before {
+    match load::<ImportNote>(state, &key_of(home, change.key))? == change.before {
         true => Ok(()),
         false => {
             refuse(Error::conflict("another import is working on it: run one at a time for each account"))
@@ -45,24 +40,20 @@ pub fn record(
     home: NamespaceId,
     change: &NoteChange,
     (id, version): (u64, Option<VersionId>),
-) -> Result<(), Halt> {
-    let key = key_of(first_home(draft, home)?, change.key);
-    let Some(mut note) = change.after else {
-        draft.delete(key);
-        return Ok(());
-    };
+) {
+    let Some(mut note) = change.after else { return draft.delete(key_of(home, change.key)) };
     if note.id == 0 {
         note.id = id;
     }
     note.version = version.filter(|_| change.provenance.is_some()).unwrap_or(note.version);
-    draft.put(key, &note);
-    Ok(())
+    draft.put(key_of(home, change.key), &note);
 }
 
 /// Changes a note whose item stays as it is.
 pub fn note(draft: &mut Draft<'_>, home: NamespaceId, change: &NoteChange) -> Result<(), Failure> {
     check(draft, home, change)?;
-    Ok(record(draft, home, change, (0, None))?)
+    record(draft, home, change, (0, None));
+    Ok(())
 }
 
 /// See [`proto::import::ListImported`].
@@ -73,18 +64,17 @@ pub fn list_imported(
 ) -> Result<Vec<ImportedItem>> {
     client_read(|| {
         let (root, mut found) = (namespace_row(state, home)?.root, Vec::new());
-        let notes = first_home(state, home)?;
         match selection {
             NoteSelection::Entries(keys) | NoteSelection::Keys(keys) => {
                 if keys.len() > BATCH_OP_COUNT_MAX {
                     return refuse(Error::invalid(format!("ask for {BATCH_OP_COUNT_MAX} items at most")));
                 }
                 for key in keys {
-                    found.extend(load::<ImportNote>(state, &key_of(notes, *key))?.map(|note| (*key, note)));
+                    found.extend(load::<ImportNote>(state, &key_of(home, *key))?.map(|note| (*key, note)));
                 }
             }
             NoteSelection::Range(first, end) if first < end => {
-                let (first, end) = (key_of(notes, *first), key_of(notes, *end));
+                let (first, end) = (key_of(home, *first), key_of(home, *end));
                 scan_page(state, (&first, &end, Order::Forward), BATCH_OP_COUNT_MAX, |key, value| {
                     let key = ImportKey(*key.last_chunk().ok_or_else(bad_key::<ImportNote>)?);
                     found.push((key, decode(value)?));
@@ -103,36 +93,6 @@ pub fn list_imported(
     })
 }
 
-/// See [`proto::import::ImportTrace::InTeam`]. `None` for an item that is deleted, or in no team folder.
-pub fn find_in_team(state: &dyn Read, item: InodeId) -> Result<Option<(NamespaceId, Whereabouts)>> {
-    client_read(|| {
-        let Some((root, _)) = position(state, item)? else { return Ok(None) };
-        let Some(holder) = load::<RootRow>(state, &of_root(root))? else { return Ok(None) };
-        let Some((team, _)) = team_around(state, holder.namespace)? else { return Ok(None) };
-        let top = match load::<NamespaceRow>(state, &key::of_namespace(team))? {
-            Some(row) if row.deleted.is_none() && trashed::row_of(state, team)?.is_none() => row.root,
-            _ => return Ok(None),
-        };
-        if item == top {
-            let itself = Whereabouts {
-                namespace: team,
-                path: Path::root(),
-                inode: top,
-                folder: top,
-                shared: Some(team),
-                version: VersionId::default(),
-                content_root: ChunkId([0; 32]),
-                is_empty: below(state, top)?.contents.entries == 0,
-            };
-            return Ok(Some((team, itself)));
-        }
-        Ok(whereabouts(state, (team, top), item)?.map(|here| {
-            let folder = if here.folder == InodeId(0) { top } else { here.folder };
-            (team, Whereabouts { folder, ..here })
-        }))
-    })
-}
-
 fn whereabouts(
     state: &dyn Read,
     (home, top): (NamespaceId, InodeId),
@@ -143,7 +103,7 @@ fn whereabouts(
     let Some((root, names)) = position(state, inode)? else { return Ok(None) };
     let namespace = match root == top {
         true => Some(home),
-        false if enclosing(state, root)?.iter().any(|(outer, _)| *outer == home) => {
+        false if enclosing(state, root)?.last().is_some_and(|(outer, _)| *outer == home) => {
             load::<RootRow>(state, &of_root(root))?.map(|row| row.namespace)
         }
         false => None,

@@ -1,7 +1,6 @@
 //! The rows of file locks, and the locks that cover an entry or lie within it (decision 0061).
 //!
-//! Owns: the index of locked entries under each folder above them, their count in a slot, and the entries that a move
-//! has locked against everybody.
+//! Owns: the index of locked entries under each folder above them, and their count in a slot.
 //! Knows nothing of: which change needs which lock.
 
 mod golden;
@@ -14,7 +13,7 @@ use proto::locks::LockToken;
 use proto::locks::{FileLock, ListLocks, LockList, first_obstacle};
 use serde::{Deserialize, Serialize};
 use types::{DeviceId, NamespaceId};
-use types::{Error, ErrorCode, FeatureLevel, InodeId, Millis, Path, Result, Slot};
+use types::{FeatureLevel, InodeId, Millis, Result, Slot};
 
 use super::drive::holder_of;
 use super::key;
@@ -29,7 +28,7 @@ use crate::failure::Halt;
 use crate::limits::LOCK_LIST_COUNT_MAX;
 use crate::namespace::table::Table;
 use crate::row::Row;
-use crate::row::{canonical, load, rows, scan_page};
+use crate::row::{canonical, load, scan_page};
 
 /// The locks on one entry, some of which may have expired.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,12 +71,6 @@ impl LocksRow {
     }
 }
 
-/// The entries of a slot that are being moved by a job. Level 17.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct InTransitRow(Vec<InodeId>);
-
-rows! { "entries in transit" = InTransitRow; }
-
 /// A lock, with what it depends on.
 #[derive(Clone, Debug)]
 pub struct HeldLock {
@@ -118,7 +111,6 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
     Some(match key::table_of(key)? {
         Table::Locks => canonical::<LocksRow>(value, level),
         Table::LockedBelow => canonical::<Pointer>(value, level),
-        Table::InTransit => canonical::<InTransitRow>(value, level),
         Table::LockedCount => canonical::<u64>(value, level),
         _ => return None,
     })
@@ -141,43 +133,6 @@ pub fn folders_above(state: &dyn Read, inode: InodeId) -> Result<Vec<InodeId>, H
         at = above;
     }
     Ok(found)
-}
-
-/// The entries of a slot that are being moved.
-pub fn in_transit(state: &dyn Read, slot: Slot) -> Result<Vec<InodeId>, Halt> {
-    Ok(load::<InTransitRow>(state, &key::start_of(slot, Table::InTransit))?.unwrap_or_default().0)
-}
-
-/// Locks or unlocks an entry for its move.
-pub fn set_moving(draft: &mut Draft<'_>, top: InodeId, is_moving: bool) -> Result<(), Halt> {
-    let (key, mut tops) = (key::start_of(top.slot(), Table::InTransit), in_transit(draft, top.slot())?);
-    tops.retain(|other| *other != top);
-    tops.extend(is_moving.then_some(top));
-    if tops.is_empty() {
-        draft.delete(key)
-    } else {
-        draft.put(key, &InTransitRow(tops))
-    }
-    Ok(())
-}
-
-/// Whether an entry is being moved, itself or with a folder above it.
-pub fn is_in_transit(state: &dyn Read, inode: InodeId) -> Result<bool, Halt> {
-    let tops = in_transit(state, inode.slot())?;
-    Ok(!tops.is_empty()
-        && (tops.contains(&inode) || folders_above(state, inode)?.iter().any(|dir| tops.contains(dir))))
-}
-
-/// Whether an entry is being moved, for a reader. That lasts until it has its forward.
-pub fn is_being_moved(state: &dyn Read, inode: InodeId) -> Result<bool> {
-    client_read(|| Ok(is_in_transit(state, inode)?))
-}
-
-/// The refusal of a change to such an entry. Devices keep their work and try again, as for any lock.
-pub fn being_moved(path: &Path) -> Error {
-    Error::conflict(format!("{path} is locked while a move is running: try again when that has ended"))
-        .with_code(ErrorCode::FileIsLocked)
-        .because(types::reason::being_moved(path))
 }
 
 /// The locks on an entry itself that still hold.
@@ -286,9 +241,7 @@ pub fn held_locks(state: &dyn Read, id: NamespaceId, now: Millis) -> Result<Vec<
 
 /// Whether a lock keeps somebody who has no tokens from changing a file.
 pub fn keeps_out(state: &dyn Read, file: InodeId, author: &str, now: Millis) -> Result<bool, Halt> {
-    let locks = covering(state, file, now)?;
-    Ok(first_obstacle(locks.iter().map(|found| &found.lock), author, &[]).is_some()
-        || is_in_transit(state, file)?)
+    Ok(first_obstacle(covering(state, file, now)?.iter().map(|found| &found.lock), author, &[]).is_some())
 }
 
 /// Whether a lock keeps somebody from editing a file in the browser.

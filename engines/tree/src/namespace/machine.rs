@@ -1,14 +1,11 @@
 //! Applies commands to a tree partition.
 
-mod move_job;
-
 use bytes::Bytes;
 use kv::Read;
 use proto::audit::Remember;
 use proto::command::{LEVEL_NEWEST, NamespaceCommand};
 use proto::documents::Checkpoint;
 use proto::documents::Typist;
-use proto::gifts::DriveChange;
 use proto::import::NoteChange;
 use proto::namespace::{Done, Mode, Op, WriteNamespace, Written};
 use proto::retention::{Purged, RetentionCommand};
@@ -22,14 +19,13 @@ use super::key::namespace_of;
 use super::moves::TreeRows;
 use super::read::{each_in_table, namespace_row};
 use super::row::{NamespaceRow, bad_key};
-use super::sharing::row::SeatRow;
 use super::table::Table;
 use super::tree::Tree;
 use super::{
     admission, catalog, comments, documents, fence, moves, objects, people, protection, replication,
     retention, rewind,
 };
-use super::{forwards, gifts, imports, locks, seats, team_life};
+use super::{forwards, imports, locks};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -214,7 +210,7 @@ impl NamespaceMachine {
                 if let (Some(note), Ok(changed)) = (&note, &changed)
                     && changed.results.iter().all(Result::is_ok)
                 {
-                    imports::record(draft, home, note, (changed.device.map_or(0, |link| link.0), None))?;
+                    imports::record(draft, home, note, (changed.device.map_or(0, |link| link.0), None));
                 }
                 answer::of(changed)
             }
@@ -233,7 +229,6 @@ impl NamespaceMachine {
             NamespaceCommand::GiveFolder(id, owner, stays) => {
                 answer::of(catalog::give_folder(draft, id, &owner, stays))
             }
-            NamespaceCommand::Drive(change) => answer::of(change_drive(draft, change)),
             NamespaceCommand::Delete { namespace, force } => {
                 answer::of(catalog::delete(draft, namespace, force))
             }
@@ -315,7 +310,6 @@ impl NamespaceMachine {
                 self.clean.clear();
                 answer
             }
-            NamespaceCommand::Move(id, number, command) => self.advance_move(draft, (id, number), *command),
         }
     }
 }
@@ -350,17 +344,6 @@ impl Machine for NamespaceMachine {
 
     fn canonical(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec<u8>, Halt> {
         canonical(key, value, level)
-    }
-}
-
-fn change_drive(draft: &mut Draft<'_>, change: DriveChange) -> Result<(), Failure> {
-    match change {
-        DriveChange::HandOver(id, heir) => gifts::hand_over(draft, id, &heir),
-        DriveChange::Part(id) => gifts::part(draft, id),
-        DriveChange::Seat { mount, drive, is_live } => seats::note(draft, mount, &SeatRow { drive, is_live }),
-        DriveChange::Follow { before, mount, place } => seats::follow(draft, &before, (mount, place)),
-        DriveChange::Team(change) => team_life::change(draft, change),
-        DriveChange::Claim(claim) => team_life::claim(draft, claim),
     }
 }
 

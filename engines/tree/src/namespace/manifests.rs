@@ -36,7 +36,7 @@ pub(super) fn list(
     request: &ListManifests,
     (version_max, entry_max): (usize, usize),
 ) -> Result<(Vec<FoundManifest>, Option<ManifestPlace>)> {
-    let Page { found, next, .. } = list_rows(state, request, Page::new(version_max, entry_max))?;
+    let (found, next) = list_rows(state, request, (version_max, entry_max))?;
     let without_content = |VersionBelow { version, is_newest, mut manifest, .. }| {
         if matches!(manifest.content, Content::Inline(_) | Content::Sealed { .. }) {
             manifest.content = Content::Inline(bytes::Bytes::new());
@@ -59,24 +59,23 @@ pub struct VersionBelow {
     pub manifest: Manifest,
 }
 
-/// The path and target of each symbolic link.
-type Symlinks = Vec<(Path, String)>;
-
-/// Like [`list_manifests`], with paths, inline content and symbolic links, and so in smaller pages.
+/// Like [`list_manifests`], with paths and inline content, and so in smaller pages.
 pub fn list_versions_below(
     state: &dyn Read,
     request: &ListManifests,
-) -> Result<(Vec<VersionBelow>, Symlinks, Option<ManifestPlace>)> {
-    let empty = Page::new(crate::limits::EXPORT_PAGE_COUNT, MANIFEST_ENTRY_COUNT_MAX);
-    let page = list_rows(state, request, Page { wants_symlinks: true, ..empty })?;
-    Ok((page.found, page.symlinks, page.next))
+) -> Result<(Vec<VersionBelow>, Option<ManifestPlace>)> {
+    list_rows(state, request, (crate::limits::EXPORT_PAGE_COUNT, MANIFEST_ENTRY_COUNT_MAX))
 }
 
-fn list_rows(state: &dyn Read, request: &ListManifests, mut page: Page) -> Result<Page> {
+fn list_rows(
+    state: &dyn Read,
+    request: &ListManifests,
+    (version_max, entry_max): (usize, usize),
+) -> Result<(Vec<VersionBelow>, Option<ManifestPlace>)> {
     client_read(|| {
         let namespace = request.view.namespace;
         let top = match &request.top {
-            Top::Path(_) if super::read::is_hidden(state, namespace)? => return Ok(page),
+            Top::Path(_) if super::read::is_hidden(state, namespace)? => return Ok((Vec::new(), None)),
             Top::Path(path) => resolve(state, namespace, path)?,
             Top::Removed(seq) => {
                 tree_row(state, namespace)?;
@@ -85,21 +84,18 @@ fn list_rows(state: &dyn Read, request: &ListManifests, mut page: Page) -> Resul
                 row.ok_or_else(|| Failure::Refused(gone()))?.dirent
             }
         };
+        let mut page = Page { version_max, entry_max, found: Vec::new(), entry_count: 0, next: None };
         let from = request.from.as_ref();
         let names = from.map_or(&[][..], |from| from.path.names());
         page.visit(state, &Path::root(), &top, (names, from.and_then(|from| from.before)))?;
-        Ok(page)
+        Ok((page.found, page.next))
     })
 }
 
-#[derive(Default)]
 struct Page {
     version_max: usize,
     entry_max: usize,
-    wants_symlinks: bool,
     found: Vec<VersionBelow>,
-    /// Each counts as a version. Mounts are not among them.
-    symlinks: Symlinks,
     entry_count: usize,
     next: Option<ManifestPlace>,
 }
@@ -108,10 +104,6 @@ struct Page {
 type Start<'a> = (&'a [Name], Option<VersionId>);
 
 impl Page {
-    fn new(version_max: usize, entry_max: usize) -> Self {
-        Self { version_max, entry_max, ..Self::default() }
-    }
-
     fn visit(
         &mut self,
         state: &dyn Read,
@@ -122,12 +114,7 @@ impl Page {
         match row.kind {
             Kind::Dir => self.visit_dir(state, at, row.inode, from),
             Kind::File => Ok(self.visit_file(state, at, row, from.1)?),
-            Kind::Symlink => {
-                if self.wants_symlinks && row.mount().is_none() {
-                    self.symlinks.push((at.clone(), row.target.clone()));
-                }
-                Ok(())
-            }
+            Kind::Symlink => Ok(()),
         }
     }
 
@@ -203,6 +190,6 @@ impl Page {
     }
 
     fn is_full(&self) -> bool {
-        self.found.len() + self.symlinks.len() >= self.version_max || self.entry_count >= self.entry_max
+        self.found.len() >= self.version_max || self.entry_count >= self.entry_max
     }
 }

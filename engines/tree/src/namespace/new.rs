@@ -18,13 +18,6 @@ pub fn next_inode(state: &mut Draft<'_>, slot: Slot) -> Result<InodeId, Halt> {
     Ok(InodeId::new(slot, next(state, key::of_inode_count(slot))?))
 }
 
-/// Sets aside the ids that follow the one that a slot has just assigned.
-pub fn reserve_inodes(state: &mut Draft<'_>, slot: Slot, count: u64) -> Result<(), Halt> {
-    let last: u64 = load(state, &key::of_inode_count(slot))?.unwrap_or(0);
-    state.put(key::of_inode_count(slot), &(last + count));
-    Ok(())
-}
-
 /// Assigns the next namespace id of a slot.
 pub fn next_namespace(state: &mut Draft<'_>, slot: Slot) -> Result<NamespaceId, Halt> {
     Ok(NamespaceId::new(slot, next(state, key::of_namespace_count(slot))?))
@@ -67,16 +60,10 @@ pub fn add_namespace(
     tenant: TenantId,
 ) -> Result<NamespaceId, Halt> {
     let (root, id) = (next_inode(draft, slot)?, next_namespace(draft, slot)?);
-    let row = NamespaceRow::new(root, name, owner, tenant, draft.at.time);
-    put_namespace(draft, id, &row);
-    Ok(id)
-}
-
-/// Writes a new namespace and its empty root.
-pub fn put_namespace(draft: &mut Draft<'_>, id: NamespaceId, row: &NamespaceRow) {
     let inode =
-        InodeRow { parent: row.root, name: String::new(), kind: Kind::Dir, below: Some(Below::default()) };
-    add_reach(draft, &row.owner, id);
-    draft.put(key::of_inode(row.root), &inode);
-    draft.put(key::of_namespace(id), row);
+        InodeRow { parent: root, name: String::new(), kind: Kind::Dir, below: Some(Below::default()) };
+    add_reach(draft, &owner, id);
+    draft.put(key::of_inode(root), &inode);
+    draft.put(key::of_namespace(id), &NamespaceRow::new(root, name, owner, tenant, draft.at.time));
+    Ok(id)
 }

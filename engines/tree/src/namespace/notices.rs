@@ -6,7 +6,6 @@ use kv::{Order, Overlay, Read};
 use proto::locks::first_obstacle;
 use proto::namespace::{Change, Record};
 use proto::notices::{AlarmNotice, LockNotice, NoticeCursor, NoticeUpdate};
-use proto::protection::{Alarm, AlarmStanding};
 use types::{DeviceId, InodeId, Millis, NamespaceId, Result, Seq, Slot};
 
 use super::origin::Origins;
@@ -31,20 +30,21 @@ pub struct NoticeReader {
     pub seen: NoticeCursor,
 }
 
-/// What is new to a reader about a folder, or about the whole namespace. `tell` says what they learn of an alarm.
+/// What is new to a reader about a folder, or about the whole namespace. Alarms are left out unless `is_owner`.
 pub fn folder_notices(
     state: &dyn Read,
     (id, top): (NamespaceId, Option<InodeId>),
     reader: &NoticeReader,
-    tell: impl Fn(Alarm) -> Result<Option<(Alarm, AlarmStanding)>>,
+    is_owner: impl FnOnce() -> Result<bool>,
     now: Millis,
 ) -> Result<NoticeUpdate> {
     let row = client_read(|| namespace_row(state, id))?;
-    let mut alarms = Vec::new();
-    for alarm in alarm::alarms_about(state, id.slot(), &row.owner)?.into_iter().filter(|it| !it.is_dismissed)
-    {
-        alarms.extend(tell(alarm)?.map(|(alarm, standing)| AlarmNotice::new(alarm, standing, reader.device)));
+    let mut alarms = client_read(|| Ok(alarm::all(state, id.slot(), &row.owner)?))?;
+    alarms.retain(|alarm| !alarm.is_dismissed);
+    if !alarms.is_empty() && !is_owner()? {
+        alarms.clear();
     }
+    let alarms = Vec::from_iter(alarms.into_iter().map(|alarm| AlarmNotice::new(alarm, reader.device)));
     client_read(|| {
         let locks = locks_in(state, (row.root, top.unwrap_or(row.root)), &reader.author, now)?;
         let digest = digest_of(&locks, &alarms);
@@ -53,20 +53,6 @@ pub fn folder_notices(
         let mut update = NoticeUpdate::new(reader.seen, digest, (locks, alarms));
         (update.suspects, update.seen.examined) = found;
         Ok(update)
-    })
-}
-
-/// Whether an alarm's device was the last to change anything in a namespace.
-pub fn has_suspects(state: &dyn Read, id: NamespaceId, alarm: &Alarm) -> Result<bool> {
-    let alarms = [AlarmNotice::new(alarm.clone(), AlarmStanding::Member, None)];
-    client_read(|| {
-        let (row, mut found, mut examined) = (namespace_row(state, id)?, BTreeMap::new(), Seq(0));
-        while examined < row.seq {
-            let (more, last) = suspects(state, (id, &row), &alarms, examined)?;
-            found.extend(more);
-            examined = last;
-        }
-        Ok(found.into_values().any(|is_suspect| is_suspect))
     })
 }
 

@@ -83,8 +83,7 @@ pub use roster::{list_people, person};
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
 pub use scopes::{account_scopes, session_scope};
 pub use shared_link::{
-    adopted_as, collect_links, is_link_paused, link_terms, list_all_links, list_link_uses, list_links,
-    shared_link,
+    collect_links, is_link_paused, link_terms, list_all_links, list_link_uses, list_links, shared_link,
 };
 pub use tenant::{affiliation, fetch_rules};
 
@@ -122,6 +121,9 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::IndexAccount { .. }
         | PeopleChange::ChangeMarks(_)
         | PeopleChange::NoteHandouts(_)
+        | PeopleChange::Sharing(
+            SharingChange::FoundTeam(_) | SharingChange::Tie { .. } | SharingChange::Name(_),
+        )
         | PeopleChange::ChangePush(_) => unreachable!("it was applied above"),
         change @ (PeopleChange::SetLegalHold(_)
         | PeopleChange::ChangeHold(_)
@@ -129,7 +131,9 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::Erase(..)
         | PeopleChange::NoteReads(..)) => return apply_control(draft, &actor, change),
         PeopleChange::Organise(change) => return organisation::apply(draft, actor, change),
-        PeopleChange::Sharing(change) => change_sharing(&mut attempt, change)?,
+        PeopleChange::Sharing(SharingChange::OpenHistory(namespace, who)) => {
+            open_history(&mut attempt, namespace, &who)?
+        }
         PeopleChange::CloseFolder(request) => close_folder(&mut attempt, request)?,
         PeopleChange::ChangeHooks { namespace, change } => {
             let action = if matches!(change, HookChange::Remove(_)) { "hook.remove" } else { "hook.create" };
@@ -322,28 +326,6 @@ fn add_link(
     Ok((shared_link::add(draft, login, link, more)?, event))
 }
 
-/// Opens a past or passes on a link, and returns the audit action, target and detail too.
-fn change_sharing(
-    draft: &mut Draft<'_>,
-    change: SharingChange,
-) -> Result<(PeopleChanged, deeds::Deed), Failure> {
-    match change {
-        SharingChange::OpenHistory(namespace, who) => open_history(draft, namespace, &who),
-        SharingChange::ReceiveLink(link) => {
-            let event = ("link.create".to_owned(), link.heir.to_string(), String::new());
-            Ok((shared_link::receive(draft, *link)?, event))
-        }
-        SharingChange::PassLink(id, successor, heir) => {
-            let (_, maker, detail) = deeds::of(draft, id, Step::Ended)?.unwrap_or_default();
-            let event = ("link.adopt".to_owned(), maker, format!("{detail}, now link/{successor} of {heir}"));
-            Ok((shared_link::pass(draft, id, successor)?, event))
-        }
-        SharingChange::FoundTeam(_) | SharingChange::Tie { .. } | SharingChange::Name(_) => {
-            unreachable!("these are not audited")
-        }
-    }
-}
-
 /// Limits a namespace's size, and returns its audit action, target and detail too.
 fn set_quota(
     draft: &mut Draft<'_>,
@@ -408,10 +390,7 @@ fn apply_unaudited(
         }
         PeopleChange::NoteHandouts(request) => handouts::note(draft, request)?,
         PeopleChange::ChangeMarks(request) => marks::change(draft, request)?,
-        PeopleChange::Sharing(SharingChange::FoundTeam(team)) => {
-            alarm::point_at(draft, &Principal::User(team.team.clone()).to_string(), team.folder)?;
-            sharing::teams::found(draft, team)?;
-        }
+        PeopleChange::Sharing(SharingChange::FoundTeam(team)) => sharing::teams::found(draft, team)?,
         PeopleChange::Sharing(SharingChange::Name(name)) => sharing::teams::name(draft, name)?,
         PeopleChange::Sharing(SharingChange::Tie { item, team, people }) => {
             sharing::teams::tie(draft, item, team, &people)

@@ -4,7 +4,7 @@
 //! Knows nothing of: who asks.
 
 pub(super) mod alarm;
-pub(super) mod extent;
+mod extent;
 pub(super) mod gate;
 mod golden;
 pub(super) mod hidden;
@@ -24,7 +24,7 @@ use super::key::table_of;
 use crate::failure::Halt;
 use crate::namespace::table::Table;
 use crate::row::{canonical, rows};
-pub use alarm::{alarms_about, every_alarm, expired_alarms, list_alarms};
+pub use alarm::{alarms_about, expired_alarms, list_alarms};
 pub(crate) use gate::DeletePermit;
 pub use hidden::{HiddenPage, scan_hidden};
 pub use history::{HistoryContent, MetadataSize, history_content, metadata_size, releases};

@@ -414,9 +414,7 @@ pub fn first_in_table(state: &dyn Read, mut start: Vec<u8>, table: Table) -> Res
 
 /// Whether this is a shared folder whose trash entry a purge has hidden. It then looks empty, like one that is purged.
 pub(super) fn is_hidden(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
-    let Some(row) =
-        load::<TrashedRow>(state, &of_trashed(id))?.filter(|row| !row.is_purged && !row.is_of_drive())
-    else {
+    let Some(row) = load::<TrashedRow>(state, &of_trashed(id))?.filter(|row| !row.is_purged) else {
         return Ok(false);
     };
     Ok(load::<RemovedRow>(state, &key::of_removed(row.holder, row.removed))?.is_none())

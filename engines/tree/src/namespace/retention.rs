@@ -19,7 +19,6 @@ use proto::retention::{
 use types::limits::PURGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
-use super::drive::volumes_within;
 use super::key::{of_namespace, of_record, of_removed, of_removed_path, of_version, version_of, versions};
 use super::origin;
 use super::protection::gate::{self, Clearance, Loss};
@@ -28,7 +27,7 @@ use super::protection::legal_hold;
 use super::read::{below, client_read, namespace_row, resolve_file, root_above};
 use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
-use super::sharing::{heritage, teams, trashed};
+use super::sharing::trashed;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
@@ -76,7 +75,6 @@ pub fn list_pins(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Resul
 pub fn copy_retention(draft: &mut Draft<'_>, from: NamespaceId, to: NamespaceId) -> Result<(), Halt> {
     let row = row_of(draft, from)?;
     put(draft, to, &row);
-    heritage::inherit(draft, from, to)?;
     legal_hold::inherit(draft, from, to)
 }
 
@@ -162,9 +160,6 @@ fn purge_version(
     if load::<PinRow>(draft, &key::of_pin(inode, version))?.is_some() {
         return refuse(Error::conflict(format!("version {version} is pinned: unpin it first")));
     }
-    if super::locks::is_in_transit(draft, inode)? {
-        return refuse(Error::conflict(format!("file {inode} is being moved: purge it at its new place")));
-    }
     clearance.delete(draft, at)?;
     if clearance.hides() {
         hidden::hide(draft, namespace, row.content.stored(), Hidden::Version(inode, version, row));
@@ -228,23 +223,8 @@ pub(super) fn discard_removed(
 }
 
 fn purge_deleted(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<(), Failure> {
-    let is_live = split_refusal(namespace_row(draft, namespace))?.is_ok();
-    if !is_live || teams::deleted_since(draft, namespace)?.is_none() {
-        let is_spent = trashed::is_spent(draft, namespace)?;
-        return purge_volume(draft, namespace, is_spent);
-    }
-    // A team folder goes as a whole, or not at all. Inner folders are cleared while the holds around them still show.
-    let mut attempt = draft.attempt();
-    for id in volumes_within(&attempt, namespace)?.into_iter().rev() {
-        purge_volume(&mut attempt, id, true)?;
-    }
-    let changes = attempt.into_changes();
-    draft.absorb(changes);
-    Ok(())
-}
-
-fn purge_volume(draft: &mut Draft<'_>, namespace: NamespaceId, is_spent: bool) -> Result<(), Failure> {
     let row: Option<NamespaceRow> = load(draft, &of_namespace(namespace))?;
+    let is_spent = trashed::is_spent(draft, namespace)?;
     let Some(row) = row.filter(|row| row.deleted.is_some() || is_spent) else {
         return refuse(Error::conflict(format!("namespace {namespace} was not deleted")));
     };

@@ -64,7 +64,7 @@ pub struct DirentRow {
     pub target: String,
     /// Client-supplied attributes.
     pub attributes: Attributes,
-    /// The constants below. Clients see only the last.
+    /// The constants below. Clients do not see them.
     pub flags: u32,
 }
 
@@ -75,8 +75,6 @@ impl DirentRow {
     pub const IS_IMPLICIT: u32 = 2;
     /// The trash entry is the discarded side of a conflict, and `changed` is when that arose. Level 17.
     pub const IS_DISCARDED: u32 = 4;
-    /// It had another id before a move. Level 17.
-    pub const HAS_MOVED: u32 = 8;
 
     /// The namespace that this entry mounts, if any.
     pub fn mount(&self) -> Option<NamespaceId> {
@@ -100,10 +98,9 @@ impl DirentRow {
 
     /// Converts to a listing entry with this name.
     pub fn entry(self, name: &str) -> Entry {
-        let Self { inode, kind, size, changed, version, content_root, target, attributes, flags } = self;
-        let (name, flags) =
-            (name.to_owned(), if flags & Self::HAS_MOVED == 0 { 0 } else { Entry::HAS_MOVED });
-        Entry { name, inode, kind, size, changed, version, content_root, target, attributes, flags }
+        let Self { inode, kind, size, changed, version, content_root, target, attributes, flags: _ } = self;
+        let name = name.to_owned();
+        Entry { name, inode, kind, size, changed, version, content_root, target, attributes, flags: 0 }
     }
 }
 

@@ -6,7 +6,6 @@
 
 pub(super) mod control;
 mod golden;
-pub(super) mod heritage;
 pub(super) mod key;
 pub(super) mod nesting;
 pub(super) mod past;
@@ -29,8 +28,7 @@ use types::limits::{MOUNT_DEPTH_MAX, PATH_DEPTH_MAX};
 use types::{Error, InodeId, Name, NamespaceId, Path, Principal, Result};
 
 use super::key::{of_dirent, of_inode};
-use super::objects::key::of_bucket;
-use super::objects::row::BucketRow;
+use super::objects::bucket_of;
 use super::people::key::of_access_count;
 use super::people::{list_access, list_reach};
 use super::read::{client_read, namespace_row, root_above};
@@ -154,7 +152,7 @@ pub fn list_shared(reach: &reach::ReachJudge<'_>, after: Option<NamespaceId>) ->
         // A user has no other way to find a namespace that an administrator has made for them.
         let is_beside_home = owner.starts_with("user/")
             && !name.starts_with('~')
-            && client_read(|| Ok(load::<BucketRow>(state, &of_bucket(id))?))?.is_none();
+            && client_read(|| Ok(bucket_of(state, id)?))?.is_none();
         if grant_count > 0 || folder.is_some() || is_beside_home {
             let name = folder.unwrap_or(name);
             let since = reach.since_in(id, self::reach::ReachPurpose::Presence)?.unwrap_or_default();
@@ -226,24 +224,6 @@ pub fn direct_mounts(
         }
         Ok(found)
     })
-}
-
-/// The mounts of a namespace that are directly in a home, oldest first.
-pub(super) fn direct_mount_inodes(
-    state: &dyn Read,
-    home: NamespaceId,
-    target: NamespaceId,
-) -> Result<Vec<InodeId>, Halt> {
-    let Ok(row) = split_refusal(namespace_row(state, home))? else { return Ok(Vec::new()) };
-    let mut found = Vec::new();
-    for (id, mount) in mounts_created_in(state, home, usize::MAX)? {
-        if id == target
-            && mount_path(state, row.root, (id, mount))?.is_some_and(|(_, nested)| nested.is_empty())
-        {
-            found.push(mount);
-        }
-    }
-    Ok(found)
 }
 
 /// A mount's path below a root, and the nested shared folders on it; `None` if it was removed or retargeted.

@@ -257,18 +257,11 @@ tables! {
     Inbox = b' ':          Ignored,  InSlot,      Past,      Spared,  Free, WithLogin;
     Past = 0x14:           Ignored,  InSlot,      Past,      Written, Free, WithFile;
     Clock = 0x15:          Ignored,  InSlot,      Past,      Written, Free, Remains;
-    Team = 0x16:           Ignored,  InSlot,      Derived,   Spared,  Free, WithSpace;
+    Team = 0x16:           Ignored,  InSlot,      Past,      Spared,  Free, WithSpace;
     Tie = 0x17:            Ignored,  InSlot,      Past,      Spared,  Free, InFile(8);
     Known          = 0x18:  Ignored,     InSlot,       Derived,     Spared,   Free,  ByRule;
     Returned       = 0x19:  Ignored,     InSlot,       Past,        Spared,   Free,  WithLogin;
     Horizon = 0x1a:        Ignored,  InSlot,      Past,      Spared,  Free, InSpace(0);
-    Heritage = 0x0c:       Ignored,  InSlot,      Derived,   Spared,  Free, Remains;
-    Seat = 0x0d:           Ignored,  InSlot,      Past,      Spared,  Free, InFile(0);
-    Arrival = 0x0a:        Ignored,  ByJob,       Past,      Spared,  Free, ByRule;
-    Departure = 0x0b:      Ignored,  ByJob,       Past,      Spared,  Free, ByRule;
-    InTransit = 0x0e:      Ignored,  InSlot,      Past,      Spared,  Free, ByRule;
-    Former = 0x0f:         Ignored,  InSlot,      Past,      Spared,  Free, WithFile;
-    Adopted = 0x1b:        Ignored,  InSlot,      Past,      Spared,  Free, Remains;
 }
 
 impl Table {

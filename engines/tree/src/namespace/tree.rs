@@ -3,13 +3,11 @@
 //! Owns: one parent, no cycles, unique names (I-TREE), no silent overwrite (I-CAS), a record per change (I-JRN).
 
 mod across;
-mod arrival;
 mod audited;
 mod closed;
 mod conflict_files;
 mod conflicts;
 mod content;
-mod departure;
 mod deposit;
 mod earlier;
 mod files;
@@ -75,8 +73,6 @@ pub struct Tree<'a, 'b> {
     mounts: Option<Vec<MountBelow>>,
     /// False if nothing in the slot is locked.
     has_locks: bool,
-    /// The entries of the slot that a job is moving.
-    moving: Vec<InodeId>,
     /// What a restore keeps out.
     withdrawn: Option<withdrawn::Marks>,
     /// The tokens of the author's locks.
@@ -138,7 +134,6 @@ impl<'a, 'b> Tree<'a, 'b> {
         let (recorded, last_dir, has_locks) = (0, None, locks::has_any(state, namespace.slot())?);
         Ok(Self {
             withdrawn: withdrawn::Marks::of(state, namespace, row.root)?.if_restored(state)?,
-            moving: locks::in_transit(state, namespace.slot())?,
             state,
             namespace,
             row,
@@ -208,9 +203,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         }
         let done = self.apply(op);
         self.provenance = None;
-        let done = done?;
-        imports::record(self.state, home, note, (done.inode.0, done.version))?;
-        Ok(done)
+        done.inspect(|done| imports::record(self.state, home, note, (done.inode.0, done.version)))
     }
 
     fn change(&mut self, mut op: Op) -> Result<Done, Failure> {
@@ -223,7 +216,6 @@ impl<'a, 'b> Tree<'a, 'b> {
             fence::check(self.state, receipts)?;
         }
         self.check_mount(&op)?;
-        self.check_cargo_spared(&op)?;
         self.drop_new_acl(&mut op)?;
         if !matches!(op, Op::Remove { .. }) {
             self.mounts = None;
@@ -265,6 +257,7 @@ impl<'a, 'b> Tree<'a, 'b> {
                 self.patch_attributes(&path, expect, modified, xattrs)
             }
             Op::MkdirClosed { path, like, attributes } => self.mkdir_closed(&path, like, attributes),
+            Op::Arrive { path } => self.arrive(&path),
         }
     }
 

@@ -45,8 +45,8 @@ fn document_commands_are_frozen() {
     let (author, created, edited, resolved) = ("b".into(), Millis(6), None, None);
     let original =
         Comment { id: 5, thread: 4, number: 2, author, created, edited, resolved, body: body.clone() };
-    let vouched = crate::encode_plain(&(types::ChunkId([2; 32]), &original));
-    let proof = CommentProof(crate::seal::ClusterSecret::first([1; 32]).mac(&[b"comment", &vouched]));
+    let proof =
+        CommentProof::new(&crate::seal::ClusterSecret::first([1; 32]), types::ChunkId([2; 32]), &original);
     let lines = [
         command("append", NamespaceCommand::Append(vec![append])),
         save(SaveStep::Checkpoint(Box::new(checkpoint))),

@@ -5,15 +5,11 @@ use types::{DeviceId, GroupName, Login, Principal};
 use super::people::people;
 use super::*;
 use crate::conflicts::LosingEdit;
-use crate::gifts::{DriveChange, DriveSeat, MountPlace};
 use crate::known::{KnownChange, KnownEdit, KnownFolder, Pairing, SyncingApp};
-use crate::links::{LinkInfo, LinkTerms};
 use crate::marks::{ChangeMarks, MarkChange};
 use crate::people::PeopleChange;
 use crate::seen::Seen;
-use crate::shares::AccessRole;
 use crate::sharing::{Accessor, FoundTeam, SharingChange};
-use crate::teams::{ChangeTeam, ClaimName, ReceiveLink, TeamChange};
 
 #[test]
 fn readers_commands_are_frozen() {
@@ -51,8 +47,8 @@ fn readers_commands_are_frozen() {
             write(Op::MkdirClosed { path: path.clone(), like: id, attributes: Attributes::default() }),
         ),
         command(
-            "accessor",
-            NamespaceCommand::AsAccessor(who, Box::new(write(Op::Undelete { path: path.clone() }))),
+            "arrive",
+            NamespaceCommand::AsAccessor(who, Box::new(write(Op::Arrive { path: path.clone() }))),
         ),
         command("conflict", write(Op::RecordConflict { path: path.clone(), file: inode, edit })),
         command(
@@ -74,9 +70,9 @@ fn readers_commands_are_frozen() {
     ];
     expect![[r#"
         closed 010111000000010001010161011000000000000000000000000000000000000111010161010000000000
-        accessor 0101110000000100011e0208757365722f616e6e000767726f75702f6704010000010161011000000000000000000000000000000000000107010161
-        conflict 0101110000000100010101610110000000000000000000000000000000000001120101610201640101610000000000010100017800
-        resolve 01011100000001000101016101100000000000000000000000000000000000011302030101610101
+        arrive 0101110000000100011e0208757365722f616e6e000767726f75702f6704010000010161011000000000000000000000000000000000000112010161
+        conflict 0101110000000100010101610110000000000000000000000000000000000001130101610201640101610000000000010100017800
+        resolve 01011100000001000101016101100000000000000000000000000000000000011402030101610101
         conflicted 01000102016106022f6e090203
         found 0101110000000100010408757365722f616e6e01000a00000121000103616e6e08
         name 0101110000000100010408757365722f616e6e01000a000001210301016e
@@ -87,64 +83,4 @@ fn readers_commands_are_frozen() {
         allow 0101110000000100010408757365722f616e6e01000a0000012203616e6e0502010161
         lost 0101110000000100010408757365722f616e6e01000a0000011503616e6e050101010161
     "#]].assert_eq(&lines.concat());
-}
-
-#[test]
-fn drive_commands_are_frozen() {
-    let (drive, mount, owner) = (NamespaceId(1), InodeId(2), Login::parse("ann").unwrap());
-    let before = DriveSeat { drive, owner, seat: Some(mount), is_trashed: true };
-    let changes = [
-        DriveChange::HandOver(drive, "o".into()),
-        DriveChange::Part(drive),
-        DriveChange::Seat { mount, drive, is_live: true },
-        DriveChange::Follow { before, mount, place: MountPlace::Gone },
-    ];
-    let want: [&[u8]; 4] =
-        [b"\0\x01\x01o", b"\x01\x01", b"\x02\x02\x01\x01", b"\x03\x01\x03ann\x01\x02\x01\x02\x03"];
-    for (change, want) in changes.iter().zip(want) {
-        assert_eq!(&crate::encode_plain(change)[..], want);
-    }
-}
-
-#[test]
-fn team_life_commands_are_frozen() {
-    let (folder, heir) = (NamespaceId(1), Login::parse("ann").unwrap());
-    let name = NamespaceName::parse("sales").unwrap();
-    let team = |label, change| {
-        command(label, NamespaceCommand::Drive(DriveChange::Team(ChangeTeam(folder, change))))
-    };
-    let claim = ClaimName { name: name.clone(), folder, replaces: Some(NamespaceId(2)) };
-    let info = LinkInfo {
-        id: DeviceId(3),
-        namespace: folder,
-        inode: InodeId(4),
-        is_file: true,
-        role: AccessRole::Viewer,
-        has_password: true,
-        name: "n".into(),
-        created: Millis(5),
-        expires: Some(Millis(6)),
-        download_limit: Some(7),
-        download_count: 2,
-    };
-    let link = ReceiveLink {
-        heir: heir.clone(),
-        info,
-        hash: [8; 32],
-        password: Some("p".into()),
-        terms: LinkTerms { message: "m".into(), recipient: None },
-        salt: Some(9),
-        granted: Millis(10),
-    };
-    let lines = [
-        team("archive", TeamChange::Archive),
-        team("delete", TeamChange::Delete),
-        team("restore", TeamChange::Restore),
-        team("editors", TeamChange::EditorLinks(true)),
-        team("bucket", TeamChange::Bucket(name)),
-        command("claim", NamespaceCommand::Drive(DriveChange::Claim(claim))),
-        people("receive", PeopleChange::Sharing(SharingChange::ReceiveLink(Box::new(link)))),
-        people("pass", PeopleChange::Sharing(SharingChange::PassLink(DeviceId(3), DeviceId(11), heir))),
-    ];
-    expect![[""]].assert_eq(&lines.concat());
 }

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use access::LinkFacts;
 use env::mutant::Mutant;
-use proto::accounts::{DeviceToken, Proof, SignIn, SignedIn};
+use proto::accounts::DeviceToken;
 use proto::links::{LinkTarget, TenureQuestion};
 use proto::session_token::DeviceBounds;
 use proto::shares::AccessRole;
@@ -16,22 +16,6 @@ use super::{Authenticated, Means, SignIns};
 use crate::server::tenure::{has_lapsed, link_ended, tenures};
 
 impl SignIns {
-    /// Answers a sign-in that this leader has refused with what the link has become, if it was adopted.
-    pub(super) async fn follow_adoption(&self, mut request: SignIn, refusal: Error) -> Result<SignedIn> {
-        let (Proof::Token(token) | Proof::Link { token, .. }) = &mut request.proof else {
-            return Err(refusal);
-        };
-        let (id, server) = (token.id, &*self.server);
-        let group = server.group(server.map().tree_partition(id.slot()))?;
-        let Some(successor) =
-            server.read_newest(&group, move |state| namespace::adopted_as(state, id)).await?
-        else {
-            return Err(refusal);
-        };
-        token.id = successor;
-        server.ask_slot(successor.slot(), &request).await
-    }
-
     /// Verifies a link's secret and any password. A link with a download limit or a recipient works only
     /// through a front end, which checks those.
     pub(super) async fn check_link(
@@ -65,9 +49,8 @@ impl SignIns {
             _ => return Err(link_ended()),
         };
         if let Some(more) = &more {
-            let question = TenureQuestion::of_link(link.login.clone(), link.target, &more.terms);
-            let question =
-                TenureQuestion { created: link.created, recipient: more.terms.recipient.clone(), ..question };
+            let (manager, recipient) = (link.login.clone(), more.terms.recipient.clone());
+            let question = TenureQuestion { manager, target: link.target, created: link.created, recipient };
             if has_lapsed(Some(more.granted), tenures(&self.server, vec![question]).await?.pop().flatten()) {
                 return Err(link_ended());
             }

@@ -118,4 +118,15 @@ impl Teams {
         }
         Ok(())
     }
+
+    /// Where an entry of a folder goes when it gets this name.
+    async fn free_path(&self, home: NamespaceId, (own, above): (&Path, Path), name: &str) -> Result<Path> {
+        for name in Vec::from_iter(candidates(name)) {
+            let path = above.join(Name::parse(&name)?)?;
+            if path == *own || self.find(home, &path).await?.is_none() {
+                return Ok(path);
+            }
+        }
+        Err(Error::exists(format!("{name} is taken, also with a number")))
+    }
 }

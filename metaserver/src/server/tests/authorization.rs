@@ -219,7 +219,6 @@ fn check_history_permissions(table: &str) {
         SetKeyAlias .......... Entries("device.") Harmless
         FetchKeyAlias 12........ Nothing Harmless
         ListImported ..A....... Nothing Harmless
-        TraceImported ..A....... Nothing Harmless
         Import .......... Authored("access. account. bucket. link. object. share.") Refused
     "#]]
     .assert_eq(table);
@@ -276,11 +275,9 @@ fn check_drive_permissions(table: &str) {
         ListDiscarded 12Ao.sr... Nothing Harmless
         Locate 12Ao.sr... Nothing Harmless
         CheckMove 12Ao.sr... Nothing Harmless
+        ForwardItems 12.o.s.... Upkeep Harmless
         FetchForwards 12........ Nothing Harmless
-        AdvanceMove 1......... Upkeep Harmless
-        FetchFormerIds 12Ao.sr... Nothing Harmless
-        StartMove 1......... Upkeep Harmless
-        CarryRoute 1......... Relayed Harmless
+        FollowFolder 12.o.s.... Upkeep Harmless
         CheckPlaces 12Ao.sr... Nothing Harmless
         HasMovedAway 12Ao.sr... Nothing Harmless
         TraceFolder 12........ Nothing Harmless
@@ -362,20 +359,10 @@ fn check_organisation_permissions(table: &str) {
         ControlDirectory ..A....... Nothing Harmless
         CreateOwner ..A....... Entries("account.") Harmless
         CreateServiceKey ..A....... Entries("api-token. app-password. device. key.") Harmless
-        HandOverHome ..A....... Entries("account. namespace.") Follows
+        GatherHome ..A....... Entries("account.") Harmless
         GiveFolder ..A....... Entries("namespace.") Follows
-        ListHoldings ..A....... Nothing Harmless
-        FindMount 12........ Upkeep Harmless
-        FollowMount 12........ Upkeep Harmless
         RenameTeam ..A....... Entries("account.") Harmless
         NameFolder 12........ Upkeep Harmless
-        FindAlarms 12Aousrvt. Nothing Harmless
-        FetchTeam 12Ao.sr... Nothing Harmless
-        ChangeTeam ..A....... Entries("team.") Harmless
-        ClaimName 12........ Upkeep Harmless
-        DescribeBucket 12Ao.sr... Nothing Harmless
-        AdoptLink ..Ao.s.... Entries("link.") Harmless
-        ReceiveLink 12........ Entries("link.") Harmless
         ListAllLinks ..A....... Nothing Harmless
         SearchAudit ..A....... Nothing Harmless
         FetchInbox ..Ao.s.... Nothing Harmless

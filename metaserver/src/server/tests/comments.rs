@@ -37,15 +37,18 @@ async fn a_token_comments_only_if_its_role_does() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_client_brings_a_comment_in_another_name() {
+async fn only_a_copy_adopts_a_comment_and_only_unchanged() {
     let (world, owner) = (World::one().await, caller(&ann()));
     let (file, copy) = (world.file("/a", "text").await, world.file("/copy", "text").await);
+    let other = world.file("/other", "another text").await;
     world.comment(&owner, file, first()).await.unwrap();
     let list = async |file| world.ask(1, &ann(), &ListComments(file)).await.unwrap().comments;
-    let mut comment = list(file).await.remove(0);
-    comment.author = "user/bob".into();
-    let proof = proto::decode_plain(&[16; 17]).unwrap();
-    let change = CommentChange::Adopt(Box::new(comment), proof);
-    refused(world.comment(&owner, copy, change).await, ErrorKind::Denied, "only a move");
-    assert!(list(copy).await.is_empty());
+    let (comment, proof) = list(file).await.remove(0);
+    let mut forged = comment.clone();
+    forged.author = "user/bob".into();
+    let [genuine, forged] = [comment, forged].map(|comment| CommentChange::Adopt(Box::new(comment), proof));
+    refused(world.comment(&owner, other, genuine.clone()).await, ErrorKind::Denied, "another file");
+    refused(world.comment(&owner, copy, forged).await, ErrorKind::Denied, "another file");
+    world.comment(&owner, copy, genuine).await.unwrap();
+    assert_eq!(list(copy).await, list(file).await);
 }

@@ -184,7 +184,6 @@ fn check_history_responses(table: &str) {
         SetKeyAlias Denied
         FetchKeyAlias StaleEpoch
         ListImported Denied
-        TraceImported Denied
         Import Denied
     "#]]
     .assert_eq(table);
@@ -202,20 +201,10 @@ fn check_organisation_responses(table: &str) {
         ControlDirectory Denied
         CreateOwner Denied
         CreateServiceKey Denied
-        HandOverHome Denied
+        GatherHome Denied
         GiveFolder Denied
-        ListHoldings Denied
-        FindMount StaleEpoch
-        FollowMount StaleEpoch
         RenameTeam Denied
         NameFolder StaleEpoch
-        FindAlarms StaleEpoch
-        FetchTeam StaleEpoch
-        ChangeTeam Denied
-        ClaimName StaleEpoch
-        DescribeBucket StaleEpoch
-        AdoptLink Denied
-        ReceiveLink StaleEpoch
         ListAllLinks Denied
         SearchAudit Denied
         FetchInbox Denied
@@ -287,11 +276,9 @@ fn check_drive_responses(table: &str) {
         ListDiscarded StaleEpoch
         Locate StaleEpoch
         CheckMove StaleEpoch
+        ForwardItems StaleEpoch
         FetchForwards StaleEpoch
-        AdvanceMove StaleEpoch
-        FetchFormerIds StaleEpoch
-        StartMove StaleEpoch
-        CarryRoute StaleEpoch
+        FollowFolder StaleEpoch
         CheckPlaces StaleEpoch
         HasMovedAway StaleEpoch
         TraceFolder StaleEpoch

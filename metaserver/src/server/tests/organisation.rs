@@ -3,25 +3,23 @@
 use bytes::Bytes;
 use net::Request;
 use proto::Call;
-use proto::accounts::{AccountChange, ChangeAccount, CreateDevice, FetchAccount, Proof};
+use proto::accounts::{AccountChange, ChangeAccount, CreateDevice, Proof};
 use proto::audit::SearchAudit;
-use proto::gifts::{FindMount, FollowMount, HandOverHome, ListHoldings};
 use proto::groups::{ADMINISTRATORS, ChangeGroup, GroupChange};
 use proto::inbox::{ChangeInbox, FetchInbox, InboxChange, MailNotice, Notify, SendWelcome};
 use proto::known::{AllowApp, FetchKnown, ListWaitingApps, NoteKnown, SyncingApp};
 use proto::links::{CreateLink, LinkTarget};
 use proto::map::PartitionKind;
-use proto::namespace::{DirRef, Expect, Mode, Op, Stat, WriteNamespace};
+use proto::namespace::{DirRef, Op, Stat};
 use proto::organisation::{FetchRules, MayPublish, OfferFolder, OrganisationRules, SetRules};
 use proto::roster::{
-    AccountKind, ControlDirectory, CreateOwner, CreateServiceKey, FindNamed, GiveFolder, ListAllLinks,
-    ListPeople, PeopleSelection, Provision, RosterStep,
+    AccountKind, ControlDirectory, CreateOwner, CreateServiceKey, FindNamed, GatherHome, GiveFolder,
+    ListAllLinks, ListPeople, PeopleSelection, Provision, RosterStep,
 };
 use proto::shares::AccessRole;
-use proto::teams::{AdoptLink, ChangeTeam, ClaimName, DescribeBucket, FetchTeam, ReceiveLink, TeamChange};
 use types::{ErrorKind, GroupName, Millis, NamespaceId, PartitionId, Principal, Result, TenantId};
 
-use super::fixtures::{ANN_HOME, admin, caller, mkdir, node, p, refused, save};
+use super::fixtures::{ANN_HOME, admin, caller, mkdir, p, refused};
 use super::people::{PASSWORD, UserCluster, login, password, stat_root};
 use super::world::World;
 
@@ -30,24 +28,6 @@ const TENANT: TenantId = TenantId::FIRST;
 fn owner(name: &str, kind: AccountKind) -> CreateOwner {
     let (login, name) = (login(name), name.to_owned());
     CreateOwner { login, tenant: TENANT, kind, name, quota: None, folder: None }
-}
-
-fn received_link(id: types::DeviceId) -> ReceiveLink {
-    let info = proto::links::LinkInfo {
-        id,
-        namespace: ANN_HOME,
-        inode: types::InodeId(1),
-        is_file: true,
-        role: AccessRole::Viewer,
-        has_password: false,
-        name: String::new(),
-        created: Millis(1),
-        expires: None,
-        download_limit: None,
-        download_count: 0,
-    };
-    let (heir, terms) = (login("nobody"), Default::default());
-    ReceiveLink { heir, info, hash: [0; 32], password: None, terms, salt: None, granted: Millis(0) }
 }
 
 /// For the tests that cover every method.
@@ -59,8 +39,6 @@ pub fn organisation_requests() -> Vec<Request> {
     let new = CreateDevice { name: "k".into(), bounds: Default::default(), valid_ms: None };
     let (notice, message) = (MailNotice::default(), String::new());
     let app = || SyncingApp { login: ann(), device: types::DeviceId(0) };
-    let (bucket, link) =
-        (|| types::NamespaceName::parse("claimed").unwrap(), types::DeviceId::new(namespace.slot(), 999));
     vec![
         of(FetchRules(TENANT)),
         of(SetRules(TENANT, OrganisationRules::default())),
@@ -72,20 +50,10 @@ pub fn organisation_requests() -> Vec<Request> {
         of(ControlDirectory(false)),
         of(owner("backup", AccountKind::Service)),
         of(CreateServiceKey { login: login("backup"), new, is_token: true }),
-        of(HandOverHome(ann(), login("bob"))),
+        of(GatherHome(ann(), login("bob"))),
         of(GiveFolder(namespace, login("nobody"))),
-        of(ListHoldings(partition, ann())),
-        of(FindMount { drive: namespace, home: namespace, known: None }),
-        of(FollowMount(namespace)),
         of(proto::roster::RenameTeam(login("nobody"), "Sales".into())),
         of(proto::sharing::NameFolder(NamespaceId::new(namespace.slot(), 999), "Sales".into())),
-        of(proto::protection::FindAlarms { partition, device: None }),
-        of(FetchTeam(namespace)),
-        of(ChangeTeam(namespace, TeamChange::Archive)),
-        of(ClaimName { name: bucket(), folder: namespace, replaces: None }),
-        of(DescribeBucket(namespace, bucket())),
-        of(AdoptLink(link, ann())),
-        of(received_link(link)),
         of(ListAllLinks(partition, None)),
         of(SearchAudit { partition, before: u64::MAX, filter: Default::default(), limit: 1 }),
         of(FetchInbox(ann())),
@@ -187,39 +155,6 @@ async fn a_team_folder_costs_no_write_per_member() {
     let stat = Stat { path: p("/many"), ..stat_root(member.signed.home) };
     assert_eq!(cluster.ask_any(&member.caller(), &stat).await.unwrap().entry.mount(), Some(folder));
     assert!(cluster.authenticate(password("many", PASSWORD)).await.is_err(), "nobody signs in as a team");
-}
-
-#[tokio::test(start_paused = true)]
-async fn files_in_the_home_of_a_teams_account_are_recovered_for_nobody_to_read_yet() {
-    let cluster = UserCluster::organisation().await;
-    let ((folder, _), team, node) = (cluster.team_of_size("crew", 1).await, login("crew"), caller(&node(1)));
-    let home = cluster.administer(&FetchAccount { login: team.clone() }).await.unwrap().home;
-    let (server, member) = (cluster.0.server(1), cluster.sign_in("crew0").await.caller());
-    let teams = &server.services.people.teams;
-    let stat = |namespace, path: &str| Stat { path: p(path), ..stat_root(namespace) };
-    teams.recover(&team, folder).await.unwrap();
-    assert!(cluster.ask_any(&node, &stat(folder, "/Recovered")).await.is_err(), "there was nothing");
-
-    let ops = vec![mkdir("/old"), save("/plan", Expect::Absent, "plan")];
-    let write = WriteNamespace { namespace: home, ..cluster.0.batch(Mode::Atomic, ops) };
-    assert!(cluster.ask_any(&node, &write).await.unwrap().results.iter().all(Result::is_ok));
-    for _ in 0..2 {
-        teams.recover(&team, folder).await.unwrap();
-    }
-    let closed = cluster.ask_any(&node, &stat(folder, "/Recovered")).await.unwrap().entry.mount().unwrap();
-    for (namespace, path, exists) in [
-        (closed, "/old", true),
-        (closed, "/plan", true),
-        (home, "/crew", true),
-        (home, "/plan", false),
-        (home, "/Recovered from crew", false),
-        (folder, "/Recovered (2)", false),
-    ] {
-        assert_eq!(cluster.ask_any(&node, &stat(namespace, path)).await.is_ok(), exists, "{path}");
-    }
-    cluster.ask_any(&member, &stat_root(folder)).await.unwrap();
-    let refusal = cluster.ask_any(&member, &stat(closed, "/plan")).await.unwrap_err();
-    assert_eq!(refusal.kind(), ErrorKind::Denied);
 }
 
 #[tokio::test(start_paused = true)]

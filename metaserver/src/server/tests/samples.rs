@@ -32,7 +32,7 @@ use proto::documents::{
 };
 use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
 use proto::files::{FileRef, FindFile, ListFileVersions, OpenFile, StatFile};
-use proto::forwards::{CheckPlaces, FetchForwards, HasMovedAway, TraceFolder};
+use proto::forwards::{CheckPlaces, FetchForwards, FollowFolder, ForwardItems, HasMovedAway, TraceFolder};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
 use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers};
 use proto::growth::{AdvanceSplit, ControlGrowth, FoundPartition, SplitCommand};
@@ -227,11 +227,9 @@ fn sharing_requests() -> Vec<Request> {
         of(ListDiscarded { view, drive: ANN_HOME, before: None, until: None, limit: 1 }),
         of(Locate { view, inode: types::InodeId(1) }),
         of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
+        of(ForwardItems { namespace: ANN_HOME, pairs: Vec::new() }),
         of(FetchForwards { items: vec![types::InodeId(ANN_HOME.0)], ..Default::default() }),
-        of(proto::moves::AdvanceMove(ANN_HOME, 1, proto::moves::ArrivalStep::Close(None))),
-        of(proto::moves::FetchFormerIds { namespace: ANN_HOME, items: Vec::new() }),
-        super::moves::start_sample(),
-        super::moves::route_sample(),
+        of(FollowFolder { old: ANN_HOME, new: ANN_HOME, after: None }),
         of(CheckPlaces { namespace: ANN_HOME, paths: Vec::new() }),
         of(HasMovedAway { namespace: ANN_HOME, item: types::InodeId(1) }),
         of(TraceFolder(types::InodeId(ANN_HOME.0))),
@@ -477,7 +475,6 @@ fn import_requests() -> Vec<Request> {
         )),
         of(proto::imported_objects::FetchKeyAlias("application".into())),
         of(proto::import::ListImported(ANN_HOME, proto::import::NoteSelection::Keys(Vec::new()))),
-        of(proto::import::TraceImported(ANN_HOME.slot(), Vec::new())),
         of(proto::import::Import(
             proto::seal::ClusterSecret::first([9; 32]).seal_import_permit(
                 &types::Identity::Anonymous,

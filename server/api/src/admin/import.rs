@@ -5,10 +5,10 @@ use std::sync::Arc;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
-use client::roster::{RosterChange, RosterMembership, RosterScope, RosterValues, from_saved_csv};
+use client::roster::{RosterChange, RosterScope, RosterValues, from_csv};
 use http::{HeaderMap, header};
 use serde::{Deserialize, Serialize};
-use types::{Login, reason};
+use types::{Login, decode_text_file, reason};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
@@ -71,21 +71,6 @@ impl From<RosterChange> for ListedChange {
     }
 }
 
-/// A membership that a list begins or ends.
-#[derive(Serialize, ToSchema)]
-pub struct ListedMembership {
-    login: String,
-    group: String,
-    /// `false` if it ends.
-    joins: bool,
-}
-
-impl From<RosterMembership> for ListedMembership {
-    fn from(RosterMembership { login, group, joins }: RosterMembership) -> Self {
-        Self { login: login.to_string(), group, joins }
-    }
-}
-
 /// What an import has done, or would do.
 #[derive(Serialize, ToSchema)]
 pub struct Imported {
@@ -100,8 +85,6 @@ pub struct Imported {
     warnings: Vec<String>,
     /// In a preview, the values of each account that a line creates or changes.
     values: Vec<ListedChange>,
-    /// What the column `groups` changes.
-    memberships: Vec<ListedMembership>,
 }
 
 /// Creates and updates accounts from CSV with a header row, as `admin user import --update` does. If any line is invalid,
@@ -129,7 +112,7 @@ pub async fn import(
         ));
     }
     let scope = if params.complete { RosterScope::Complete } else { RosterScope::Changes };
-    let rosters = from_saved_csv(&read_body(body, WEB_JSON_SIZE_MAX).await?, scope)?;
+    let rosters = from_csv(&decode_text_file(&read_body(body, WEB_JSON_SIZE_MAX).await?)?, scope)?;
     if rosters.iter().map(|roster| roster.people.len()).sum::<usize>() > WEB_IMPORT_COUNT_MAX {
         let text = format!(
             "the list has more than {WEB_IMPORT_COUNT_MAX} people: split it, or use `cloudsync admin user import`"
@@ -158,7 +141,6 @@ pub async fn import(
             problems,
             warnings: report.warnings,
             values: report.values.into_iter().map(ListedChange::from).collect(),
-            memberships: report.memberships.into_iter().map(ListedMembership::from).collect(),
         }))
     });
     task.await.map_err(|_| Problem::new(Reason::Unavailable, "the import was interrupted: repeat it"))?

@@ -10,7 +10,6 @@ use types::Login;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::admin::accounts::Condition;
-use crate::admin::teams::TeamLine;
 use crate::app::App;
 use crate::limits::PEOPLE_PAGE_COUNT;
 use crate::problem::{Problem, Result};
@@ -85,20 +84,15 @@ pub struct PersonLine {
     /// The namespace id of a team's folder.
     #[schema(required = true)]
     folder: Option<String>,
-    /// Only for a team folder.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    team: Option<TeamLine>,
 }
 
 impl PersonLine {
-    pub async fn of(app: &App, record: PersonRecord) -> Result<Self> {
+    pub async fn of(app: &App, record: PersonRecord) -> Self {
         let used = app.config.cluster.stored_by(&record.info.login).await.ok();
-        let team = TeamLine::of(&app.config.cluster, &record).await?;
-        Ok(Self::with_use(record, used, team))
+        Self::with_use(record, used)
     }
 
-    fn with_use(record: PersonRecord, used: Option<u64>, team: Option<TeamLine>) -> Self {
+    fn with_use(record: PersonRecord, used: Option<u64>) -> Self {
         let user_name = record.user_name().to_owned();
         let (info, profile) = (record.info, record.profile);
         Self {
@@ -123,7 +117,6 @@ impl PersonLine {
             quota: info.quota,
             used,
             folder: profile.folder.map(|id| id.to_string()),
-            team,
         }
     }
 }
@@ -179,14 +172,9 @@ pub async fn list(
     let next = found.last().filter(|_| has_more).map(|record| record.info.login.to_string());
     let logins = Vec::from_iter(found.iter().map(|record| record.info.login.clone()));
     let stored = app.config.cluster.stored_bytes(&logins).await.unwrap_or_default();
-    let mut people = Vec::new();
-    for record in found {
-        let (used, team) =
-            (stored.get(&record.info.login).copied(), TeamLine::of(&app.config.cluster, &record).await?);
-        // The account of a team folder that was purged remains.
-        if team.is_some() || record.profile.kind != AccountKind::Team {
-            people.push(PersonLine::with_use(record, used, team));
-        }
-    }
-    Ok(Json(PersonLines { people, next }))
+    let line = |record: PersonRecord| {
+        let used = stored.get(&record.info.login).copied();
+        PersonLine::with_use(record, used)
+    };
+    Ok(Json(PersonLines { people: found.into_iter().map(line).collect(), next }))
 }

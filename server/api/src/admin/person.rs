@@ -7,13 +7,12 @@ use axum::extract::{Path, State};
 use futures::stream::{self, StreamExt};
 use proto::accounts::{AccountChange, AccountState};
 use proto::audit::BreakGlass;
-use proto::gifts::HeldVolume;
 use proto::groups::{FindMemberships, group_slot};
 use proto::holds::Destruction;
 use proto::links::LinkScope;
 use proto::rewind::{PreviewRewind, RewindRequest, StartRewind, Undoing};
 use proto::roster::PersonRecord;
-use proto::shares::{AccessRole, ReachedNamespace};
+use proto::shares::ReachedNamespace;
 use serde::{Deserialize, Serialize};
 use types::{DeviceId, Login, Millis, Principal, RequestId, reason};
 use utoipa::ToSchema;
@@ -61,8 +60,6 @@ pub struct PersonDetails {
     /// Besides its home.
     owned: Vec<Belonging>,
     reached: Vec<Belonging>,
-    /// What successors have got from it, each with its present owner. Its holds and exports cover these.
-    handed_over: Vec<Belonging>,
     /// The files that others have shared with it one by one.
     shared_files: Vec<LinkLine>,
     /// They stop working when it is disabled.
@@ -108,26 +105,16 @@ pub async fn show(
         reason: hold.held.hold.reason,
         since: hold.held.hold.since.0,
     };
-    let mut left = cluster.list_holdings(&login).await?;
-    left.retain(|found| found.is_handed_over && found.top == found.id);
-    let as_owned = |HeldVolume { id, path, owner, .. }: HeldVolume| ReachedNamespace {
-        id,
-        name: path,
-        owner,
-        roles: vec![(Principal::User(login.clone()), AccessRole::Owner)],
-    };
-    let left = Vec::from_iter(left.into_iter().map(as_owned));
     Ok(Json(PersonDetails {
         devices: devices::of(&visitor, &login).await?,
         groups: groups.into_iter().map(|found| found.group.to_string()).collect(),
         owned: describe(&app, belongings.owned).await,
         reached: describe(&app, belongings.reached).await,
-        handed_over: describe(&app, left).await,
         shared_files: links::describe(&app, cluster.find_links(LinkScope::Recipient(login.clone())).await?)
             .await?,
         links: links::describe(&app, cluster.find_links(LinkScope::Creator(login)).await?).await?,
         holds: holds.map(hold).collect(),
-        person: PersonLine::of(&app, record).await?,
+        person: PersonLine::of(&app, record).await,
     }))
 }
 
@@ -139,9 +126,6 @@ pub enum PersonAction {
     HandOver {
         /// The successor's login.
         to: String,
-        /// Lets the successor adopt the public links, whose addresses go on working.
-        #[serde(default)]
-        keep_links: bool,
     },
     /// Sets the name to sign in with.
     Rename {
@@ -197,8 +181,6 @@ pub enum PersonAction {
 pub struct ActionDone {
     /// The folders that were handed over, the changes of a rewind, or the namespaces of an erasure.
     count: u64,
-    /// The folders and buckets that an erasure destroys besides the home, by path.
-    paths: Vec<String>,
     /// What stays although it was meant to go, each in a sentence.
     remaining: Vec<String>,
 }
@@ -220,8 +202,8 @@ pub async fn act(
     let record = cluster.fetch_person(&login).await?;
     let (home, top) = (record.info.home, record.profile.folder.unwrap_or(record.info.home));
     match action {
-        PersonAction::HandOver { to, keep_links } => {
-            done.count = hand_over(&visitor, &record, &Login::parse(&to)?, keep_links).await?
+        PersonAction::HandOver { to } => {
+            done.count = hand_over(&visitor, &record, &Login::parse(&to)?).await?
         }
         PersonAction::Rename { user_name } => cluster.rename_person(&login, &user_name).await?,
         PersonAction::SignOut { device, with_made, keep_made } => {
@@ -258,7 +240,6 @@ pub async fn act(
                 let (reason, valid_ms) = (reason.clone(), EXPORT_OPEN_TIME.as_millis() as u64);
                 cluster.break_glass(BreakGlass { namespace, reason, valid_ms }).await?;
             }
-            cluster.open_handed_over(&login, &reason, EXPORT_OPEN_TIME.as_millis() as u64).await?;
         }
         PersonAction::Erase { apply } => done = erase(&visitor, &record, apply).await?,
     }
@@ -266,14 +247,14 @@ pub async fn act(
 }
 
 /// Checks what it can before the first change. An error after that says that there was one.
-async fn hand_over(visitor: &Visitor, record: &PersonRecord, heir: &Login, keeps_links: bool) -> Result<u64> {
+async fn hand_over(visitor: &Visitor, record: &PersonRecord, heir: &Login) -> Result<u64> {
     let (cluster, login) = (&visitor.cluster, &record.info.login);
     let heir = cluster.check_successor(login, heir).await?;
     require_other(visitor, login)?;
     if record.info.state == AccountState::Active {
         cluster.change_account(login, AccountChange::Disable).await?;
     }
-    let count = cluster.hand_over(login, &heir, keeps_links).await.map_err(|e| {
+    let count = cluster.hand_over(login, &heir).await.map_err(|e| {
         let unfinished = reason::hand_over_unfinished(login, &e.message());
         e.context(format!("{login} is disabled, and the hand-over must be repeated")).because(unfinished)
     })?;
@@ -291,7 +272,6 @@ fn require_other(visitor: &Visitor, login: &Login) -> Result<()> {
 async fn erase(visitor: &Visitor, record: &PersonRecord, apply: bool) -> Result<ActionDone> {
     let (cluster, login) = (&visitor.cluster, &record.info.login);
     require_other(visitor, login)?;
-    let holdings = cluster.list_holdings(login).await?;
     let found = cluster.erase_person(login, record.info.tenant, !apply).await?;
     if !found.held.is_empty() {
         let why = cluster.find_obstacles(&Destruction::Person(login.clone())).await?.join("; ");
@@ -301,8 +281,8 @@ async fn erase(visitor: &Visitor, record: &PersonRecord, apply: bool) -> Result<
         )
         .because(reason::account_held()));
     }
-    let mut remaining = cluster.find_obstacles(&Destruction::Comments(login.clone())).await?;
-    remaining.extend(holdings.iter().filter_map(HeldVolume::reprieve));
-    let erasable = holdings.into_iter().filter(|found| found.is_erasable() && found.id != record.info.home);
-    Ok(ActionDone { count: found.namespaces, paths: erasable.map(|found| found.path).collect(), remaining })
+    Ok(ActionDone {
+        count: found.namespaces,
+        remaining: cluster.find_obstacles(&Destruction::Comments(login.clone())).await?,
+    })
 }

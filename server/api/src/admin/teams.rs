@@ -2,12 +2,10 @@
 
 use axum::Json;
 use axum::extract::Path;
-use client::{Cluster, NewTeam, line};
+use client::{NewTeam, line};
 use proto::accounts::{CreateDevice, DeviceToken, secret_text};
-use proto::roster::PersonRecord;
-use proto::teams::{TeamChange, TeamState};
 use serde::{Deserialize, Serialize};
-use types::{Login, NamespaceName, TenantId};
+use types::{Login, TenantId};
 use utoipa::ToSchema;
 
 use crate::files::entries::Role;
@@ -65,90 +63,26 @@ pub async fn create_team(
     Ok(Json(TeamCreated { login: login.to_string(), ns: folder.to_string() }))
 }
 
-/// How a team folder stands.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum TeamCondition {
-    Active,
-    Archived,
-    Deleted,
-}
-
-/// A team folder's state and settings.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct TeamLine {
-    state: TeamCondition,
-    /// Somebody who can sign in manages it.
-    has_manager: bool,
-    /// Its editors may have view links.
-    editor_links: bool,
-    /// Its name in S3.
-    #[schema(required = true)]
-    bucket: Option<String>,
-}
-
-impl TeamLine {
-    /// `None` unless the account has a folder.
-    pub async fn of(cluster: &Cluster, record: &PersonRecord) -> types::Result<Option<Self>> {
-        let Some(team) = cluster.team_of(record.clone()).await? else { return Ok(None) };
-        let has_manager = cluster.has_manager(&team).await?;
-        let state = match team.status.state {
-            TeamState::Active => TeamCondition::Active,
-            TeamState::Archived => TeamCondition::Archived,
-            TeamState::Deleted(_) => TeamCondition::Deleted,
-        };
-        Ok(Some(Self {
-            state,
-            has_manager,
-            editor_links: team.status.has_editor_links,
-            bucket: team.status.bucket,
-        }))
-    }
-}
-
-/// A change to a team folder. What is left out stays.
+/// A change to a team folder.
 #[derive(Deserialize, ToSchema)]
-pub struct TeamUpdate {
-    /// The new name, also for the members who have not renamed it themselves.
-    name: Option<String>,
-    /// An archived one is read-only. A deleted one is purged after 30 days, unless it is held.
-    state: Option<TeamCondition>,
-    /// Whether its editors may have view links.
-    editor_links: Option<bool>,
-    /// Makes it a folder bucket, which keeps this name.
-    bucket: Option<String>,
+pub struct TeamChange {
+    /// The new name.
+    name: String,
 }
 
-/// Changes a team folder. Administrators only.
+/// Renames a team folder, also for the members who have not renamed it themselves. Administrators only.
 #[utoipa::path(
-    patch, path = "/organisation/teams/{login}", tag = "administration", request_body = TeamUpdate,
+    patch, path = "/organisation/teams/{login}", tag = "administration", request_body = TeamChange,
     params(("login" = String, Path, description = "Login name of the team's account")),
-    responses((status = 204, description = "It was changed"), Problem)
+    responses((status = 204, description = "It was renamed"), Problem)
 )]
-pub async fn change_team(
+pub async fn rename_team(
     visitor: Visitor,
     Path(login): Path<String>,
-    JsonBody(TeamUpdate { name, state, editor_links, bucket }): JsonBody<TeamUpdate>,
+    JsonBody(TeamChange { name }): JsonBody<TeamChange>,
 ) -> Result<http::StatusCode> {
     visitor.require_administrator().await?;
-    let bucket = bucket.as_deref().map(NamespaceName::parse).transpose()?.map(TeamChange::Bucket);
-    let state = state.map(|state| match state {
-        TeamCondition::Active => TeamChange::Restore,
-        TeamCondition::Archived => TeamChange::Archive,
-        TeamCondition::Deleted => TeamChange::Delete,
-    });
-    let folder = visitor.cluster.find_team(&login).await?.status.folder;
-    // A deleted one takes no other change.
-    let (first, last) = if state == Some(TeamChange::Delete) { (None, state) } else { (state, None) };
-    for change in [first, bucket, editor_links.map(TeamChange::EditorLinks)].into_iter().flatten() {
-        visitor.cluster.change_team(folder, change).await?;
-    }
-    if let Some(name) = name {
-        visitor.cluster.rename_team(&login, &name).await?;
-    }
-    if let Some(change) = last {
-        visitor.cluster.change_team(folder, change).await?;
-    }
+    visitor.cluster.rename_team(&login, &name).await?;
     Ok(http::StatusCode::NO_CONTENT)
 }
 

@@ -1,6 +1,7 @@
 //! A person's inbox. It is read from the shares, comments, links and alarms themselves, so it shows only what they may still
 //! see, and nothing is written for it when something happens (decision 0081).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::Json;
@@ -10,9 +11,8 @@ use http::StatusCode;
 use proto::inbox::{InboxChange, MailChoice};
 use proto::links::{LinkKind, LinkScope};
 use proto::marks::Arrival;
-use proto::protection::{AlarmStanding, FoundAlarm};
+use proto::shares::AccessRole;
 use serde::{Deserialize, Serialize};
-use types::limits::DAY_MS;
 use types::{DeviceId, Millis, Path, Principal};
 use utoipa::ToSchema;
 
@@ -43,8 +43,6 @@ pub enum InboxKind {
     AppWaits,
     /// An app waits for your leave to send changes from before your access to a folder ended.
     AppOutdated,
-    /// A leaver's link into a team folder that you manage waits to be adopted or removed.
-    LinkPaused,
 }
 
 /// One thing in an inbox.
@@ -109,18 +107,6 @@ pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
         arrivals(&visitor, state.read)
     )?;
     let mut found = Vec::from_iter([folders, files, arrivals].into_iter().flatten());
-    found.extend(alarms(&visitor).await?);
-    // Nothing notes when its maker left, so it is new again each day until it is answered.
-    let today = Millis(visitor.cluster.env.clock.wall().0 / DAY_MS * DAY_MS);
-    for link in visitor.cluster.find_orphaned_links(visitor.home).await? {
-        let by = Principal::User(link.by).to_string();
-        found.push(item(
-            InboxKind::LinkPaused,
-            (today.max(link.info.created), by),
-            link.info.name,
-            "/links".to_owned(),
-        ));
-    }
     for (mention, comment, name) in comments {
         let kind = if comment.body.mentions.contains(&visitor.login) {
             InboxKind::Mentioned
@@ -154,12 +140,15 @@ pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     Ok(Json(Inbox { items: found.into_iter().map(complete).collect(), mail }))
 }
 
-/// The folders that others have shared.
+/// The folders that others have shared, and the alarms about the caller's files and about the teams that they manage.
 async fn shared_folders(visitor: &Visitor) -> Result<Vec<Found>> {
     let (cluster, own) = (&visitor.cluster, &Principal::User(visitor.login.clone()));
     let mut folders =
         Vec::from_iter(cluster.list_shared(visitor.home).await?.into_iter().map(|found| found.folder));
     folders.retain(|folder| folder.owner != own.to_string());
+    let managed =
+        folders.iter().filter(|folder| folder.roles.iter().any(|(_, role)| *role == AccessRole::Manager));
+    let watched = Vec::from_iter(managed.map(|folder| folder.id).chain([visitor.home]));
     let one = |folder: proto::shares::SharedFolder| async move {
         let reasons = match cluster.explain_access(folder.id, own).await {
             Err(e) if e.is_transient() => return Err(e),
@@ -173,19 +162,20 @@ async fn shared_folders(visitor: &Visitor) -> Result<Vec<Found>> {
     };
     let found: Vec<_> =
         stream::iter(folders).map(one).buffered(WEB_LOOKUP_IN_FLIGHT_MAX).try_collect().await?;
-    Ok(found.into_iter().flatten().collect())
-}
-
-async fn alarms(visitor: &Visitor) -> Result<Vec<Found>> {
-    let mut found = Vec::new();
-    for FoundAlarm { alarm, standing, name, folders, .. } in visitor.cluster.find_alarms(None).await? {
-        let id = folders.first().copied().unwrap_or(alarm.namespace);
-        let path = if id == visitor.home { "/files".to_owned() } else { format!("/shared/{id}") };
-        let name = if alarm.example.is_empty() { name } else { alarm.example };
-        let (item, by) = item(InboxKind::Alarm, (alarm.raised, alarm.author), name, path);
-        found.extend(
-            (standing > AlarmStanding::Member).then_some((InboxItem { count: alarm.count, ..item }, by)),
-        );
+    let (mut found, mut seen) = (Vec::from_iter(found.into_iter().flatten()), BTreeSet::new());
+    for id in watched.into_iter().filter(|_| !visitor.scope().is_guest) {
+        let alarms = match cluster.list_alarms(id).await {
+            Err(e) if e.is_transient() => return Err(e.into()),
+            alarms => alarms.unwrap_or_default(),
+        };
+        for alarm in alarms
+            .into_iter()
+            .filter(|alarm| !alarm.is_dismissed && seen.insert((alarm.namespace, alarm.device)))
+        {
+            let path = if id == visitor.home { "/files".to_owned() } else { format!("/shared/{id}") };
+            let (item, by) = item(InboxKind::Alarm, (alarm.raised, alarm.author), alarm.example, path);
+            found.push((InboxItem { count: alarm.count, ..item }, by));
+        }
     }
     Ok(found)
 }

@@ -3,7 +3,7 @@
 use axum::Json;
 use client::drive::RewindJobs;
 use http::StatusCode;
-use proto::protection::{AlarmKind, AlarmStanding, FoundAlarm};
+use proto::protection::AlarmKind;
 use proto::rewind::{CountChanges, RewindAction, RewindPreview, Undoing};
 use serde::{Deserialize, Serialize};
 use types::limits::CLOCK_MIN;
@@ -246,12 +246,10 @@ pub enum AlarmCause {
     Deletion,
 }
 
-/// An alarm about your files, your device or a team folder that you manage. To undo what it reports, rewind `ns` to `since` for `device`.
+/// An alarm about your files. To undo what it reports, rewind `ns` to `since` for `device`.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct OpenAlarm {
     ns: String,
-    /// What that folder is called; empty for a home.
-    folder: String,
     device: String,
     /// The device's name, if it is yours and still signed in.
     #[schema(required = true)]
@@ -262,10 +260,8 @@ pub struct OpenAlarm {
     since: u64,
     /// How many files it had affected when the alarm was raised.
     count: u64,
-    /// The name of one of them; empty if it may be in a folder that is closed to you.
+    /// The name of one of them.
     example: String,
-    /// False if only the device is yours.
-    may_dismiss: bool,
 }
 
 /// The alarms that nobody has dismissed.
@@ -274,17 +270,16 @@ pub struct OpenAlarms {
     alarms: Vec<OpenAlarm>,
 }
 
-/// Lists the alarms about mass encryption or deletion. Administrators get those of all team folders too.
+/// Lists the alarms about mass encryption or deletion of your files.
 #[utoipa::path(get, path = "/alarms", tag = "files", responses((status = 200, body = OpenAlarms), Problem))]
 pub async fn alarms(visitor: Visitor) -> Result<Json<OpenAlarms>> {
-    let mut found = visitor.cluster.find_alarms(None).await?;
-    found.retain(|found| found.standing > AlarmStanding::Member);
+    let mut found =
+        if visitor.scope().is_guest { Vec::new() } else { visitor.cluster.list_alarms(visitor.home).await? };
+    found.retain(|alarm| !alarm.is_dismissed);
     let devices =
         if found.is_empty() { Vec::new() } else { visitor.cluster.list_devices(&visitor.login).await? };
-    let open = |FoundAlarm { alarm, standing, name, folders, .. }| OpenAlarm {
-        ns: folders.first().unwrap_or(&alarm.namespace).to_string(),
-        folder: name,
-        may_dismiss: standing == AlarmStanding::Steward,
+    let open = |alarm: proto::protection::Alarm| OpenAlarm {
+        ns: alarm.namespace.to_string(),
         device: alarm.device.to_string(),
         device_name: devices
             .iter()
@@ -303,32 +298,16 @@ pub async fn alarms(visitor: Visitor) -> Result<Json<OpenAlarms>> {
     Ok(Json(OpenAlarms { alarms: found.into_iter().map(open).collect() }))
 }
 
-/// Which of a device's alarms is meant.
-#[derive(Clone, Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-pub struct AlarmPlace {
-    /// The alarm's `ns`. Defaults to `home`, or else to the oldest that you can dismiss.
-    ns: Option<String>,
-}
-
 /// Dismisses the alarm about a device.
 #[utoipa::path(
-    delete, path = "/alarms/{device}", tag = "files", params(("device" = String, Path, description = "Device id"), AlarmPlace),
+    delete, path = "/alarms/{device}", tag = "files", params(("device" = String, Path, description = "Device id")),
     responses((status = 204, description = "The alarm is dismissed"), Problem)
 )]
 pub async fn dismiss(
     visitor: Visitor,
     axum::extract::Path(device): axum::extract::Path<String>,
-    QueryParams(place): QueryParams<AlarmPlace>,
 ) -> Result<StatusCode> {
     let id = device.parse().map_err(|_| Problem::not_found(format!("there is no device {device:?}")))?;
-    let (device, mut namespace) = (DeviceId(id), visitor.namespace(place.ns.as_deref())?);
-    if place.ns.is_none() {
-        let mut found = visitor.cluster.find_alarms(None).await?;
-        found.retain(|found| found.alarm.device == device && found.standing == AlarmStanding::Steward);
-        let places = found.iter().map(|found| found.alarm.namespace);
-        namespace = places.min_by_key(|id| *id != visitor.home).unwrap_or(namespace);
-    }
-    visitor.cluster.dismiss_alarm(namespace, device).await?;
+    visitor.cluster.dismiss_alarm(visitor.home, DeviceId(id)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

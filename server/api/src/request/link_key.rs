@@ -126,8 +126,7 @@ pub async fn authenticate(
 pub async fn open_link(app: &App, proof: Proof, from: std::net::IpAddr) -> types::Result<Arc<Person>> {
     let is_outdated = |guest: &Person| {
         app.session_claims(guest).is_none_or(|claims| {
-            app.config.revocation_cache.check(&claims).is_err()
-                || (claims.device, claims.bounds.opened) != (guest.device, guest.link_target)
+            app.config.revocation_cache.check(&claims).is_err() || claims.bounds.opened != guest.link_target
         })
     };
     app.config.revocation_cache.freshen(Default::default()).await?;

@@ -11,7 +11,6 @@ use client::{Blocks, Cluster, Namespace, Progress, Uploader, UserSession};
 use front::{Cache, Sessions};
 use proto::accounts::{DeviceToken, Proof, SignedIn};
 use proto::links::LinkTarget;
-use proto::seal::ClusterSecret;
 use tokio::sync::OnceCell;
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId};
 
@@ -21,7 +20,6 @@ use crate::limits::{WEB_SESSION_COUNT_MAX, WEB_SESSION_SPACE_COUNT_MAX};
 #[derive(Debug)]
 pub struct SessionCache {
     node: Arc<Cluster>,
-    secret: ClusterSecret,
     sessions: Sessions<SessionKey, Person>,
 }
 
@@ -61,8 +59,8 @@ pub struct Space {
 
 impl SessionCache {
     /// `node` is a cluster view with the node's own permissions.
-    pub fn new(node: Arc<Cluster>, secret: ClusterSecret) -> Self {
-        Self { node, secret, sessions: Sessions::new(WEB_SESSION_COUNT_MAX) }
+    pub fn new(node: Arc<Cluster>) -> Self {
+        Self { node, sessions: Sessions::new(WEB_SESSION_COUNT_MAX) }
     }
 
     /// Signs a user in as a new device and returns its token.
@@ -70,7 +68,7 @@ impl SessionCache {
         let signed_in = self.node.admit(proof, Some(from)).await?;
         let token = signed_in.token.ok_or_else(|| Error::internal("sign-in did not return a device"))?;
         let proof = Proof::Token(token);
-        let (key, person) = (key_of(&proof), Person::new(&self.node, token.id, proof, signed_in));
+        let (key, person) = (key_of(&proof), Person::new(&self.node, proof, signed_in));
         Ok((token, self.sessions.find(key, async { Ok::<_, Error>(person) }).await?))
     }
 
@@ -80,9 +78,7 @@ impl SessionCache {
         let key = key_of(&proof);
         let admit = async {
             let signed_in = self.node.admit(proof.clone(), Some(from)).await?;
-            // An adopted link has another id than its address names.
-            let device = self.secret.open_session_token(&signed_in.pass)?.device;
-            Ok::<_, Error>(Person::new(&self.node, device, proof, signed_in))
+            Ok::<_, Error>(Person::new(&self.node, proof, signed_in))
         };
         let mut found = self.sessions.find(key, admit).await;
         let ended = found.as_ref().ok().map(|person| person.user_session.clone()).filter(|it| it.has_ended());
@@ -121,7 +117,12 @@ fn key_of(proof: &Proof) -> SessionKey {
 }
 
 impl Person {
-    fn new(node: &Arc<Cluster>, device: DeviceId, proof: Proof, signed_in: SignedIn) -> Self {
+    fn new(node: &Arc<Cluster>, proof: Proof, signed_in: SignedIn) -> Self {
+        let (Proof::Token(DeviceToken { id: device, .. })
+        | Proof::Link { token: DeviceToken { id: device, .. }, .. }) = proof
+        else {
+            unreachable!("sessions are created only from device or link tokens");
+        };
         let user_session = Arc::new(UserSession::new(node.clone(), proof, &signed_in));
         let cluster = Arc::new(user_session.view());
         let SignedIn { login, home, is_temporary, link: link_target, .. } = signed_in;

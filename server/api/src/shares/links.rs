@@ -9,7 +9,6 @@ use http::{HeaderMap, StatusCode};
 use net::HttpPeer;
 use proto::accounts::DeviceToken;
 use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkKind, LinkRule, LinkScope, LinkTerms, LinkUse};
-use proto::teams::TeamChange;
 use serde::{Deserialize, Deserializer, Serialize};
 use types::{DeviceId, ErrorKind, Login, Millis, Principal};
 use utoipa::ToSchema;
@@ -183,60 +182,6 @@ pub async fn demands(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Js
     Ok(Json(LinkDemands { needs_password, days_max }))
 }
 
-/// Who may have view links in a place.
-#[derive(Serialize, ToSchema)]
-pub struct EditorLinks {
-    /// The namespace id of the team folder around it.
-    #[schema(required = true)]
-    team: Option<String>,
-    /// That team's editors may.
-    are_allowed: bool,
-    /// You may, as a member of that team.
-    may_link: bool,
-    /// You manage that team, and so decide.
-    may_decide: bool,
-}
-
-/// Says whether the editors of the team folder around a place may have view links.
-#[utoipa::path(get, path = "/editor-links", tag = "sharing", params(Place), responses((status = 200, body = EditorLinks), Problem))]
-pub async fn editors(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<EditorLinks>> {
-    let (space, _) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
-    let team = if visitor.scope().is_guest {
-        None
-    } else {
-        visitor.cluster.fetch_team(space.namespace.id()).await?
-    };
-    Ok(Json(EditorLinks {
-        team: team.as_ref().map(|team| team.folder.to_string()),
-        are_allowed: team.as_ref().is_some_and(|team| team.has_editor_links),
-        may_link: team.as_ref().is_some_and(|team| team.may_link),
-        may_decide: team.is_some_and(|team| team.is_manager),
-    }))
-}
-
-/// Whether a team's editors may have view links.
-#[derive(Deserialize, ToSchema)]
-pub struct EditorLinksChoice {
-    /// The namespace id of the team folder.
-    team: String,
-    /// Forbidding them pauses those that they have.
-    are_allowed: bool,
-}
-
-/// Decides whether the editors of a team folder may have view links. For its managers.
-#[utoipa::path(
-    put, path = "/editor-links", tag = "sharing", request_body = EditorLinksChoice,
-    responses((status = 204, description = "It holds"), Problem)
-)]
-pub async fn allow_editors(
-    visitor: Visitor,
-    JsonBody(choice): JsonBody<EditorLinksChoice>,
-) -> Result<StatusCode> {
-    let folder = visitor.namespace(Some(&choice.team))?;
-    visitor.cluster.change_team(folder, TeamChange::EditorLinks(choice.are_allowed)).await?;
-    Ok(StatusCode::NO_CONTENT)
-}
-
 /// A link, with its settings and its present target.
 #[derive(Serialize, ToSchema)]
 pub struct Link {
@@ -275,8 +220,6 @@ pub struct Link {
     is_lapsed: bool,
     /// It does not work until its creator resumes it, because the device that made it was removed.
     is_paused: bool,
-    /// It leads into a team folder, and does not work until a manager adopts it, because its creator has left.
-    is_orphaned: bool,
     /// The rule that keeps it from working.
     #[schema(required = true)]
     stopped_by: Option<StoppingRule>,
@@ -307,31 +250,28 @@ pub async fn list(
     let cards = Cards::load(&app, people.collect()).await?;
     let places = ItemFinder::new(&visitor).places(links.iter().map(|link| link.info.inode).collect()).await?;
     let base = public_url_of(app.config.address.as_deref(), peer, &headers);
-    let link = |(
-        LinkDetails { info, by, terms, token, is_lapsed, is_paused, is_orphaned, stopped_by, until, .. },
-        place,
-    )| Link {
-        id: info.id.to_string(),
-        kind: LinkKind::of(info.role, &terms).into(),
-        path: info.name,
-        role: info.role.into(),
-        created: info.created.0,
-        expires: until.map(|until| until.0),
-        has_password: info.has_password,
-        download_limit: info.download_limit,
-        download_count: info.download_count,
-        url: token.map(|token| link_url(&base, &token)),
-        message: terms.message,
-        by: cards.person(by.as_str()),
-        with: terms.recipient.map(|login| cards.person(login.as_str())),
-        is_file: info.is_file,
-        item: info.inode.to_string(),
-        place,
-        is_lapsed,
-        is_paused,
-        is_orphaned,
-        stopped_by: stopped_by.map(StoppingRule::from),
-    };
+    let link =
+        |(LinkDetails { info, by, terms, token, is_lapsed, is_paused, stopped_by, until, .. }, place)| Link {
+            id: info.id.to_string(),
+            kind: LinkKind::of(info.role, &terms).into(),
+            path: info.name,
+            role: info.role.into(),
+            created: info.created.0,
+            expires: until.map(|until| until.0),
+            has_password: info.has_password,
+            download_limit: info.download_limit,
+            download_count: info.download_count,
+            url: token.map(|token| link_url(&base, &token)),
+            message: terms.message,
+            by: cards.person(by.as_str()),
+            with: terms.recipient.map(|login| cards.person(login.as_str())),
+            is_file: info.is_file,
+            item: info.inode.to_string(),
+            place,
+            is_lapsed,
+            is_paused,
+            stopped_by: stopped_by.map(StoppingRule::from),
+        };
     Ok(Json(Links { links: links.into_iter().zip(places).map(link).collect() }))
 }
 
@@ -347,9 +287,7 @@ async fn links_to(visitor: &Visitor, place: &Place) -> Result<Vec<LinkDetails>> 
         // Those of a former manager, or of a cluster that is being upgraded.
         links = visitor.cluster.find_links(LinkScope::Creator(visitor.login.clone())).await?;
     }
-    links.retain(|link| {
-        link.info.inode == entry.inode && (link.by == visitor.login || !link.is_lapsed || link.is_orphaned)
-    });
+    links.retain(|link| link.info.inode == entry.inode && (link.by == visitor.login || !link.is_lapsed));
     Ok(links)
 }
 
@@ -371,9 +309,6 @@ pub struct LinkChanges {
     /// Lets a paused link work again. Only for its creator.
     #[serde(default)]
     resume: bool,
-    /// First makes an orphaned link yours. It gets another id, and its address goes on working.
-    #[serde(default)]
-    adopt: bool,
 }
 
 /// Tells `null` from a missing field.
@@ -402,16 +337,12 @@ pub async fn change(
         message: changes.message,
         target: None,
     };
-    let id = match changes.adopt {
-        true => visitor.cluster.adopt_link(read_id(&id)?, &visitor.login).await?,
-        false => read_id(&id)?,
-    };
     let token = match changes.resume {
-        true => visitor.cluster.resume_link(id, edit).await?,
-        false => visitor.cluster.change_link(id, edit).await?,
+        true => visitor.cluster.resume_link(read_id(&id)?, edit).await?,
+        false => visitor.cluster.change_link(read_id(&id)?, edit).await?,
     };
     let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
-    Ok(Json(NewAddress { id: id.to_string(), url }))
+    Ok(Json(NewAddress { id, url }))
 }
 
 /// A recorded link access.

@@ -84,14 +84,14 @@ pub async fn list(
 ) -> Result<Json<Discussion>> {
     let CommentList { access, comments, .. } = visitor.open_comments(visitor.file(&id)?).await?;
     let mut people = std::collections::BTreeSet::new();
-    for comment in &comments {
+    for (comment, _) in &comments {
         people
             .extend([&comment.author].into_iter().chain(comment.resolved.iter().map(|(by, _)| by)).cloned());
         people.extend(comment.body.mentions.iter().map(Login::to_string));
     }
     let (cards, mut threads) = (Cards::load(&app, people.into_iter().collect()).await?, Vec::new());
     let acting = visitor.acting();
-    for Comment { id, thread, author, created, edited, resolved, body, .. } in comments {
+    for (Comment { id, thread, author, created, edited, resolved, body, .. }, _) in comments {
         if id == thread {
             let passage =
                 body.passage.map(|Passage { quote, start, end }| CommentPassage { quote, start, end });
@@ -162,8 +162,8 @@ pub async fn add(
         let all = visitor.open_comments(file).await.map(|list| list.comments).unwrap_or_default();
         let authors = all
             .into_iter()
-            .filter(|comment| comment.thread == thread)
-            .map(|comment| login_of(&comment.author));
+            .filter(|(comment, _)| comment.thread == thread)
+            .map(|(comment, _)| login_of(&comment.author));
         let authors =
             authors.filter_map(|login| Login::parse(&login).ok()).filter(|login| !readers.contains(login));
         earlier =
@@ -216,7 +216,7 @@ pub async fn change(
         }
         _ => return Err(Problem::invalid("send either `text` or `is_resolved`")),
     };
-    let old = comments.into_iter().find(|comment| comment.id == id).ok_or_else(missing)?;
+    let (old, _) = comments.into_iter().find(|(comment, _)| comment.id == id).ok_or_else(missing)?;
     let mentions = match mentions {
         Some(mentions) => find_mentioned(&app, &access, &mentions).await?,
         None => old.body.mentions.clone(),

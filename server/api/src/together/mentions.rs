@@ -145,7 +145,7 @@ pub async fn people(
     if !with_members {
         // Those whom the caller sees on the file anyway.
         let owner = app.config.cluster.list_access(access.namespace).await?.owner;
-        let authors = comments.into_iter().map(|comment| comment.author);
+        let authors = comments.into_iter().map(|(comment, _)| comment.author);
         let visible = BTreeSet::from_iter(authors.chain([owner]));
         candidates.extend(visible.iter().filter_map(|who| Login::parse(&login_of(who)).ok()));
     }
@@ -210,9 +210,9 @@ pub async fn noticed(visitor: &Visitor) -> Result<Vec<Noticed>> {
             read => read?.1,
         };
         let wanted =
-            list.comments.into_iter().filter(|it| notices.iter().any(|notice| notice.comment == it.id));
+            list.comments.into_iter().filter(|(it, _)| notices.iter().any(|notice| notice.comment == it.id));
         comments.extend(
-            wanted.map(|comment| ((file.inode, comment.id), (comment, list.access.entry.name.clone()))),
+            wanted.map(|(comment, _)| ((file.inode, comment.id), (comment, list.access.entry.name.clone()))),
         );
     }
     let join = |notice: Mention| {

@@ -23,8 +23,6 @@ pub struct StoreRefusal {
     pub error: Error,
     /// The store lacks the feature that the request uses.
     pub is_unsupported: bool,
-    /// The object is in an archive tier, and has not been restored.
-    pub is_archived: bool,
 }
 
 impl StoreRefusal {
@@ -48,7 +46,6 @@ impl StoreRefusal {
                 error: Error::from(io::Error::new(io::ErrorKind::StorageFull, advice))
                     .with_cause(types::ErrorCause::StoreIsFull),
                 is_unsupported: false,
-                is_archived: false,
             };
         }
         let header = response.headers().get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
@@ -72,7 +69,7 @@ impl StoreRefusal {
         let is_unsupported = kind == ErrorKind::Invalid
             && matches!(status, 400 | 405 | 501)
             && !ACCESS_CODES.contains(&code.as_str());
-        Self { error: Error::new(kind, said), is_unsupported, is_archived: code == "InvalidObjectState" }
+        Self { error: Error::new(kind, said), is_unsupported }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reads a page of all versions in a bucket, or of its current objects. Pure.
+//! Reads a page of all versions in a bucket. Pure.
 
 use types::{Millis, Result};
 
@@ -10,15 +10,12 @@ use super::xml::Elements;
 pub struct VersionCursor {
     key: Option<String>,
     version: Option<String>,
-    /// What a listing of current objects takes instead.
-    plain: Parameters,
 }
 
 impl VersionCursor {
     pub(super) fn parameters(&self) -> Parameters {
         let both = [("key-marker", &self.key), ("version-id-marker", &self.version)];
-        let markers = both.into_iter().filter_map(|(name, value)| Some((name, value.clone()?)));
-        markers.chain(self.plain.iter().cloned()).collect()
+        both.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))).collect()
     }
 }
 
@@ -51,58 +48,29 @@ impl VersionPage {
         let page = Elements::of(document, &["ListVersionsResult"]).ok_or_else(bad_listing)?;
         let is_encoded = page.text("EncodingType").is_some();
         let key = |text: String| if is_encoded { decode(&text) } else { Some(text) };
-        let all = entries(&page, &["Version", "DeleteMarker"])?;
+        let read = |(kind, it): (&str, Option<Elements>)| {
+            let it = it?;
+            let time = it.text("LastModified")?.parse::<jiff::Timestamp>().ok()?.as_millisecond();
+            let content = || Some((it.number("Size")?, it.text("ETag")?.trim_matches('"').to_owned()));
+            Some(ObjectListed {
+                key: key(it.text("Key")?)?,
+                id: it.text("VersionId").unwrap_or_else(|| "null".to_owned()),
+                modified: Millis(time.max(0) as u64),
+                content: if kind == "Version" { Some(content()?) } else { None },
+                is_latest: it.is_true("IsLatest"),
+            })
+        };
+        let all = page.in_order(&["Version", "DeleteMarker"]).map(read).collect::<Option<Vec<_>>>();
         let next = VersionCursor {
             key: page.text("NextKeyMarker").and_then(key),
             version: page.text("NextVersionIdMarker"),
-            plain: Vec::new(),
         };
         let next = page.is_true("IsTruncated").then_some(next);
         if next.as_ref().is_some_and(|next| next.key.is_none() || next == asked) {
             return Err(bad_listing());
         }
-        Ok(Self { versions: interleave(all), next })
+        Ok(Self { versions: interleave(all.ok_or_else(bad_listing)?), next })
     }
-
-    /// Reads an answer to `ListObjectsV2`, whose objects count as null versions.
-    pub(super) fn parse_current(document: &[u8], asked: &VersionCursor) -> Result<Self> {
-        let page =
-            Elements::of(document, &["ListBucketResult", "ListObjectsV2Output"]).ok_or_else(bad_listing)?;
-        let versions = entries(&page, &["Contents"])?;
-        let next = match page.text("NextContinuationToken") {
-            Some(token) => Some(("continuation-token", token)),
-            // The store knows only the first version of this request.
-            None if page.is_true("IsTruncated") => {
-                Some(("marker", versions.last().ok_or_else(bad_listing)?.key.clone()))
-            }
-            None => None,
-        };
-        let next = next.map(|it| VersionCursor { plain: vec![it], ..VersionCursor::default() });
-        if next.as_ref() == Some(asked) { Err(bad_listing()) } else { Ok(Self { versions, next }) }
-    }
-}
-
-/// A page's entries of these kinds, all or none.
-fn entries(page: &Elements, kinds: &[&str]) -> Result<Vec<ObjectListed>> {
-    let read = |(kind, it): (&str, Option<Elements>)| {
-        let it = it?;
-        let time = it.text("LastModified")?.parse::<jiff::Timestamp>().ok()?.as_millisecond();
-        let content = || Some((it.number("Size")?, it.text("ETag")?.trim_matches('"').to_owned()));
-        Some(ObjectListed {
-            key: it.text("Key")?,
-            id: it.text("VersionId").unwrap_or_else(|| "null".to_owned()),
-            modified: Millis(time.max(0) as u64),
-            content: if kind == "DeleteMarker" { None } else { Some(content()?) },
-            is_latest: kind == "Contents" || it.is_true("IsLatest"),
-        })
-    };
-    let is_encoded = page.text("EncodingType").is_some();
-    let decoded = |it: ObjectListed| match is_encoded {
-        true => Some(ObjectListed { key: decode(&it.key)?, ..it }),
-        false => Some(it),
-    };
-    let all: Option<Vec<_>> = page.in_order(kinds).map(|entry| read(entry).and_then(decoded)).collect();
-    all.ok_or_else(bad_listing)
 }
 
 fn decode(text: &str) -> Option<String> {
@@ -168,28 +136,6 @@ mod tests {
             ("a+%2B".into(), "a +".into())
         );
         assert!(key("<IsTruncated>true</IsTruncated>").is_err());
-    }
-
-    #[test]
-    fn current_objects_are_null_versions_and_their_listing_must_advance() {
-        let object = "<Contents><Key>a%2B</Key><Size>1</Size><ETag>e</ETag>\
-                      <LastModified>2026-01-01T00:00:00Z</LastModified></Contents>";
-        let read = |end: &str, asked: &VersionCursor| {
-            let text =
-                format!("<ListBucketResult><EncodingType>url</EncodingType>{object}{end}</ListBucketResult>");
-            VersionPage::parse_current(text.as_bytes(), asked)
-        };
-        let last = read("", &VersionCursor::default()).unwrap();
-        let found = &last.versions[0];
-        assert_eq!((&*found.key, &*found.id, found.is_latest, &last.next), ("a+", "null", true, &None));
-        for (end, name, value) in [
-            ("<NextContinuationToken>t</NextContinuationToken>", "continuation-token", "t"),
-            ("<IsTruncated>true</IsTruncated>", "marker", "a+"),
-        ] {
-            let next = read(end, &VersionCursor::default()).unwrap().next.unwrap();
-            assert_eq!(next.parameters(), [(name, value.to_owned())]);
-            assert!(read(end, &next).is_err());
-        }
     }
 
     proptest! {

@@ -29,21 +29,13 @@ pub struct BucketRequest {
     query: BTreeMap<&'static str, String>,
     headers: BTreeMap<&'static str, String>,
     body: Bytes,
-    is_signed: bool,
 }
 
 impl BucketRequest {
     /// A GET of the bucket.
     pub fn bucket(query: Parameters) -> Self {
         let query = BTreeMap::from_iter(query);
-        Self {
-            method: Method::Get,
-            name: None,
-            query,
-            headers: BTreeMap::new(),
-            body: Bytes::new(),
-            is_signed: true,
-        }
+        Self { method: Method::Get, name: None, query, headers: BTreeMap::new(), body: Bytes::new() }
     }
 
     /// A request without a body.
@@ -66,11 +58,6 @@ impl BucketRequest {
     pub fn with_header(mut self, name: &'static str, value: &str) -> Self {
         self.headers.insert(name, value.to_owned());
         self
-    }
-
-    /// As anybody could send it.
-    pub fn without_key(self) -> Self {
-        Self { is_signed: false, ..self }
     }
 }
 
@@ -149,8 +136,7 @@ impl BucketClient {
         }
     }
 
-    /// Like [`BucketClient::send`], with all that is known of a refusal.
-    pub async fn repeat(&self, request: &BucketRequest) -> Result<Response<Bytes>, StoreRefusal> {
+    async fn repeat(&self, request: &BucketRequest) -> Result<Response<Bytes>, StoreRefusal> {
         let mut attempts = 0;
         loop {
             let refusal = match self.send_once(request).await {
@@ -158,7 +144,7 @@ impl BucketClient {
                 Ok(response) => {
                     StoreRefusal::new(self.bucket.base_url().host_str().unwrap_or_default(), &response)
                 }
-                Err(error) => StoreRefusal { error, is_unsupported: false, is_archived: false },
+                Err(error) => StoreRefusal { error, is_unsupported: false },
             };
             attempts += 1;
             if refusal.error.kind() != ErrorKind::Unavailable || attempts == BACKUP_REQUEST_COUNT_MAX {
@@ -178,23 +164,18 @@ impl BucketClient {
     fn sign(&self, request: &BucketRequest) -> Result<Request<Vec<u8>>> {
         let now = jiff::Timestamp::from_millisecond(self.env.clock.wall().0 as i64);
         let key = request.name.as_deref().map(|name| self.key(name)).unwrap_or_default();
-        let mut url = self.bucket.object_url(&key);
-        if request.is_signed {
-            url = rusty_s3::signing::sign(
-                &now.map_err(|e| Error::invalid(e.to_string()))?,
-                request.method,
-                url,
-                self.credentials.key(),
-                self.credentials.secret(),
-                self.credentials.token(),
-                self.bucket.region(),
-                BACKUP_SIGNATURE_VALIDITY.as_secs(),
-                request.query.iter().map(|(name, value)| (*name, value.as_str())),
-                request.headers.iter().map(|(name, value)| (*name, value.as_str())),
-            );
-        } else if !request.query.is_empty() {
-            url.query_pairs_mut().extend_pairs(&request.query);
-        }
+        let url = rusty_s3::signing::sign(
+            &now.map_err(|e| Error::invalid(e.to_string()))?,
+            request.method,
+            self.bucket.object_url(&key),
+            self.credentials.key(),
+            self.credentials.secret(),
+            self.credentials.token(),
+            self.bucket.region(),
+            BACKUP_SIGNATURE_VALIDITY.as_secs(),
+            request.query.iter().map(|(name, value)| (*name, value.as_str())),
+            request.headers.iter().map(|(name, value)| (*name, value.as_str())),
+        );
         let mut signed = Request::builder().method(request.method.to_str()).uri(url.as_str());
         for (name, value) in &request.headers {
             signed = signed.header(*name, value.as_bytes());

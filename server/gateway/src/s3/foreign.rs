@@ -1,7 +1,5 @@
 //! Turns what another S3 service answers into what this one stores, by the checks of its own operations. Pure.
 
-mod openings;
-
 use access::Policy;
 use bytes::Bytes;
 use http::HeaderMap;
@@ -12,7 +10,6 @@ use s3s::xml::{Deserialize, Deserializer};
 use s3s::{S3Error, S3Result, s3_error};
 use types::{Error, Result};
 
-pub use self::openings::{ForeignPolicy, PolicyOpening, StrangerAction};
 use super::documents::{name, write};
 use super::facts::is_condition_key;
 pub use super::lock::HOLD;
@@ -85,25 +82,6 @@ impl Setting {
     /// What sets it in an empty bucket; `Invalid` says why this service would not take the document.
     pub fn changes(self, bucket: &str, document: &[u8]) -> Result<Vec<BucketChange>> {
         self.convert(bucket, document).map_err(invalid)
-    }
-
-    /// What a document that is carried may do differently here.
-    pub fn caveat(self, document: &[u8]) -> Option<&'static str> {
-        let text = String::from_utf8_lossy(document);
-        match self {
-            Self::Versioning
-                if text.contains("<ExcludedPrefixes>") || text.contains("<ExcludeFolders>true") =>
-            {
-                Some(
-                    "the prefixes and folders that it excludes keep all their versions here: give them a lifecycle rule",
-                )
-            }
-            Self::Policy if ForeignPolicy::parse(document).is_some_and(|it| it.has_denials()) => Some(
-                "its Deny rules bind every key here, also the owner's, while MinIO applies them only to strangers: \
-                 check that the application needs nothing that they deny",
-            ),
-            _ => None,
-        }
     }
 
     /// If a change would open or delete something, what can hold meanwhile: all that either value closes or spares.
@@ -209,12 +187,6 @@ pub fn details(headers: &HeaderMap, tagging: Option<&[u8]>) -> Result<Details> {
         retention::from_headers(text("x-amz-object-lock-mode"), until.as_ref(), hold).map_err(invalid)?;
     fields.extend(hold.map(|_| (HOLD.to_owned(), "said".to_owned())));
     Ok(Details { etag: text("etag").unwrap_or_default().trim_matches('"').to_owned(), fields, lock })
-}
-
-/// The tags in an answer to a GET of them.
-pub fn tag_pairs(document: &[u8]) -> Result<Vec<(String, String)>> {
-    let text = tag_text(document, usize::MAX).map_err(invalid)?;
-    Ok(tags::pairs(&Fields::from([(TAGGING.to_owned(), text)])))
 }
 
 /// In order, since some services answer in another each time.

@@ -101,13 +101,10 @@ async fn import_key(bucket: &BucketPass<'_>, Key { name, theirs, ours }: &Key) -
         let version = version(&listed.id);
         match (note.filter(|_| is_known(pair)), here) {
             (Some(note), Some(here)) => {
-                version.unless_archived(listed, version.keep_up(listed, note, here).await).await?;
+                version.keep_up(listed, note, here).await.map_err(|e| version.explain(e))?
             }
             (Some(_), None) => pass.differs(&version.subject(), "it was deleted or replaced here"),
-            (None, _) => match version.is_archived(listed).await? {
-                true => version.leave_archived(),
-                false => pass.keep(&version.subject(), "a newer version is here already, so it was left out"),
-            },
+            (None, _) => pass.keep(&version.subject(), "a newer version is here already, so it was left out"),
         }
     }
     let is_ours = ours.last().is_some_and(|newest| newest.name.is_none());
@@ -127,35 +124,13 @@ async fn import_key(bucket: &BucketPass<'_>, Key { name, theirs, ours }: &Key) -
         bucket.note_difference();
         return Ok(());
     }
-    // Without the newest version, an older one would pass for the current one.
-    if let Some((newest, ..)) = new.last().filter(|_| new.len() > 1 || !ours.is_empty())
-        && version(&newest.id).is_archived(newest).await?
-    {
-        version(&newest.id).leave_archived();
-        if !ours.is_empty() {
-            bucket.note_difference();
-        }
-        return Ok(());
-    }
     for (listed, note, _) in new {
-        version(&listed.id).bring(listed, *note).boxed().await?;
-    }
-    Ok(())
-}
-
-/// For a verification: compares what a key gives here with a listing of the source that the import does not use.
-pub async fn compare_current(bucket: &BucketPass<'_>, Key { name, theirs, ours }: Key) -> Result<()> {
-    // What was written here has been listed already.
-    if ours.last().is_some_and(|newest| newest.name.is_none()) {
-        return Ok(());
-    }
-    let there = theirs.last().and_then(|it| it.content.as_ref()).map(|(size, etag)| (*size, etag));
-    let here = ours.last().filter(|it| !it.entry.is_marker).map(|it| (it.entry.size, &it.entry.etag));
-    if there != here && !bucket.source.is_archived((name.as_str(), None)).await? {
-        bucket.pass.differs(
-            &printable(&name),
-            "the source's list of current objects has it otherwise, or not at all",
-        );
+        let version = version(&listed.id);
+        if pass.applies() {
+            version.add(listed, *note).boxed().await.map_err(|e| version.explain(e))?;
+        }
+        pass.count(Count::Versions, &version.subject(), "it is missing");
+        pass.report().add(Count::Bytes, listed.content.as_ref().map_or(0, |it| it.0));
     }
     Ok(())
 }
@@ -177,65 +152,6 @@ impl ObjectTransfer<'_> {
         error.context(format!("version {}", printable(self.id)))
     }
 
-    async fn bring(&self, listed: &ObjectListed, before: Option<ImportNote>) -> Result<()> {
-        let pass = self.bucket.pass;
-        if pass.applies() {
-            if !self.unless_archived(listed, self.add(listed, before).boxed().await).await? {
-                return Ok(());
-            }
-        } else if self.is_archived(listed).await? {
-            self.leave_archived();
-            return Ok(());
-        }
-        pass.count(Count::Versions, &self.subject(), "it is missing");
-        pass.report().add(Count::Bytes, listed.content.as_ref().map_or(0, |it| it.0));
-        Ok(())
-    }
-
-    async fn is_archived(&self, listed: &ObjectListed) -> Result<bool> {
-        Ok(listed.content.is_some() && self.bucket.source.is_archived(name_of(listed)).await?)
-    }
-
-    /// Turns the refusal of an archived version into a finding and `false`, so that the key's other versions go on.
-    async fn unless_archived(&self, listed: &ObjectListed, outcome: Result<()>) -> Result<bool> {
-        let Err(e) = outcome else { return Ok(true) };
-        if e.kind() != ErrorKind::Denied || !self.is_archived(listed).await? {
-            return Err(self.explain(e));
-        }
-        self.leave_archived();
-        Ok(false)
-    }
-
-    fn leave_archived(&self) {
-        let pass = self.bucket.pass;
-        let text = "it is archived in the source, which does not give its content: restore it there, or do without it \
-                    by --skip-archived. It cannot arrive after a newer version";
-        match pass.options.skips_archived {
-            true => pass.report().add(Count::Excluded, 1),
-            false => pass.note(FindingKind::Failed, &self.subject(), text),
-        }
-    }
-
-    /// A listing may hide what the source still has, so only a refusal of this very version shows that it is gone.
-    async fn check_gone(&self) -> Result<()> {
-        let (source, key) = (&self.bucket.source, self.key.as_str());
-        let has_ids = self.id != NULL_VERSION || source.lists_versions(self.bucket.prefix).await?;
-        let mut found = source.head((key, has_ids.then_some(self.id))).await;
-        if self.id == NULL_VERSION && found.as_ref().is_err_and(|e| e.kind() == ErrorKind::Invalid) {
-            found = source.head((key, None)).await;
-        }
-        match found {
-            Err(e) if e.kind() == ErrorKind::NotFound => Ok(()),
-            Err(e) => {
-                Err(e.context("the source no longer lists it, but does not deny having it, so it stays"))
-            }
-            Ok(_) => Err(Error::conflict(
-                "the source serves it but no longer lists it, so it stays, and other keys may be hidden too: MinIO \
-                 lists nothing below the name of an object",
-            )),
-        }
-    }
-
     async fn details(&self, listed: &ObjectListed, etag: &str) -> Result<(Details, bool)> {
         let (source, name) = (&self.bucket.source, name_of(listed));
         let gone = |e: Error| match e.kind() {
@@ -245,15 +161,8 @@ impl ObjectTransfer<'_> {
             _ => e,
         };
         let headers = source.head(name).await.map_err(gone)?;
-        // Many stores never send this header, and a policy may keep an object closed by its tags.
-        let has_tags = headers.get("x-amz-tagging-count").map(|count| count != "0");
-        let asks = has_tags != Some(false) || self.bucket.pass.verifies();
-        let tags = if asks { source.tags(name).await? } else { None };
-        if has_tags == Some(true) && tags.is_none() {
-            return Err(Error::conflict(
-                "the source says that it has tags, but gives none: the next pass asks again",
-            ));
-        }
+        let has_tags = headers.get("x-amz-tagging-count").is_some_and(|count| count != "0");
+        let tags = if has_tags { source.document(Some(name), "tagging").await? } else { None };
         let details = foreign::details(&headers, tags.as_deref())?;
         if details.etag != etag {
             return Err(Error::conflict("it has changed while it was read: the next pass takes it"));
@@ -408,9 +317,7 @@ pub async fn remove_leftovers(bucket: &BucketPass<'_>, is_source_empty: bool) ->
     let remove = async |Leftover(key, id, which): Leftover| {
         let version = ObjectTransfer { bucket, key: &key, id: &id };
         let subject = &version.subject();
-        if let Err(e) = version.check_gone().boxed().await {
-            pass.tolerate::<()>(subject, Err(e))?;
-        } else if pass.verifies() {
+        if pass.verifies() {
             pass.differs(subject, "the source no longer has it");
         } else if is_source_empty {
             pass.note(

@@ -11,7 +11,6 @@ use types::{Error, ErrorKind, Result};
 
 use super::plan::{Step, follow};
 use super::state::BucketPass;
-use super::strangers;
 use crate::keys::NoteKind;
 use crate::report::{Count, FindingKind};
 
@@ -33,17 +32,15 @@ pub async fn carry_first(bucket: &BucketPass<'_>) -> Result<(Vec<Wanted>, bool)>
     let (pass, mut last, mut is_lockable) = (bucket.pass, Vec::new(), false);
     for setting in Setting::ALL {
         let found = read(bucket, setting).await?;
-        let (is_known, written) = (found.is_some(), found.unwrap_or_default());
-        let wanted = Wanted(setting, Box::pin(confirm(bucket, setting, &written)).await?);
+        let (is_known, wanted) = (found.is_some(), Wanted(setting, found.unwrap_or_default()));
         is_lockable |= wanted.1.contains(&BucketChange::Lockable);
         let (step, _, ours) = compare(bucket, &wanted).await?;
         if setting == Setting::Block && (!is_known || matches!(step, Step::Spare | Step::Keep)) {
             bucket.note_difference();
         }
-        // Where the source's document has no equivalent, one that was written here stands in for it. It may also open what
-        // could not be confirmed.
+        // Where the source's document has no equivalent, one that was written here stands in for it.
         let is_ours = step == Step::Keep || step == Step::Spare && is_known;
-        let opens_more = setting != Setting::Lifecycle && setting.interim(&written, &ours).is_some();
+        let opens_more = setting != Setting::Lifecycle && setting.interim(&wanted.1, &ours).is_some();
         if is_ours && opens_more && !pass.verifies() {
             let text = "it was changed here, and would open new objects that the source does not: \
                         make it the same on both sides. Objects imported earlier stay open until then";
@@ -67,42 +64,13 @@ pub async fn carry_first(bucket: &BucketPass<'_>) -> Result<(Vec<Wanted>, bool)>
     Ok((last, is_lockable))
 }
 
-/// A setting as far as the source is seen to act by it.
-async fn confirm(
-    bucket: &BucketPass<'_>,
-    setting: Setting,
-    written: &[BucketChange],
-) -> Result<Vec<BucketChange>> {
-    let (pass, subject) = (bucket.pass, subject_of(bucket, setting.subresource()));
-    let has_versions = setting == Setting::Versioning && !written.is_empty();
-    if has_versions && !bucket.source.lists_versions(bucket.prefix).await? {
-        let text = "the source keeps versions but does not list them, so only its current objects arrive";
-        pass.note(FindingKind::Failed, &subject, text);
-    }
-    if setting == Setting::Policy
-        && let Some(narrow) = strangers::narrow(bucket, written).await?
-    {
-        let text = "it allows strangers more than the source was seen to give one, and that part was left out: if it is \
-                    meant, set the source's policy here by hand";
-        pass.note(FindingKind::Adapted, &subject, text);
-        return Ok(narrow);
-    }
-    Ok(written.to_vec())
-}
-
 /// `None` for a document that cannot be read or has no equivalent, which the report then says.
 async fn read(bucket: &BucketPass<'_>, setting: Setting) -> Result<Option<Vec<BucketChange>>> {
     let (BucketPass { pass, name, source, .. }, subject) =
         (bucket, subject_of(bucket, setting.subresource()));
     let found = source.document(None, setting.subresource()).await;
-    let caveat = found.as_ref().ok().and_then(|it| setting.caveat(it.as_deref()?));
     match found.map(|it| it.map_or(Ok(Vec::new()), |it| setting.changes(name.as_str(), &it))) {
-        Ok(Ok(changes)) => {
-            if let Some(text) = caveat {
-                pass.note(FindingKind::Adapted, &subject, text);
-            }
-            Ok(Some(changes))
-        }
+        Ok(Ok(changes)) => Ok(Some(changes)),
         Ok(Err(e)) | Err(e)
             if e.is_transient() || [Setting::Versioning, Setting::Lock].contains(&setting) =>
         {

@@ -22,18 +22,16 @@ pub struct Key {
 
 struct Walk<'a> {
     bucket: &'a BucketPass<'a>,
-    /// The source is asked only for its current objects.
-    is_plain: bool,
     /// What is left of each side's page, and where its next begins.
     theirs: (VecDeque<ObjectListed>, Option<VersionCursor>),
     ours: (VecDeque<InspectedVersion>, Option<Option<ObjectMark>>),
     last: String,
 }
 
-pub fn keys<'a>(bucket: &'a BucketPass<'a>, is_plain: bool) -> BoxStream<'a, Result<Key>> {
+pub fn keys<'a>(bucket: &'a BucketPass<'a>) -> BoxStream<'a, Result<Key>> {
     let (theirs, ours) = ((VecDeque::new(), Some(VersionCursor::default())), (VecDeque::new(), Some(None)));
     let next = |mut walk: Walk<'a>| async move { Ok(walk.next().await?.map(|key| (key, walk))) };
-    stream::try_unfold(Walk { bucket, is_plain, theirs, ours, last: String::new() }, next).boxed()
+    stream::try_unfold(Walk { bucket, theirs, ours, last: String::new() }, next).boxed()
 }
 
 /// Runs ahead of the work, so that the time that is left can be told.
@@ -85,10 +83,7 @@ impl Walk<'_> {
         while self.theirs.0.is_empty()
             && let Some(after) = &self.theirs.1
         {
-            let page = match self.is_plain {
-                true => source.list_current(prefix, after).await?,
-                false => source.list_versions(prefix, after).await?,
-            };
+            let page = source.list_versions(prefix, after).await?;
             self.theirs = (page.versions.into(), page.next);
         }
         while self.ours.0.is_empty()

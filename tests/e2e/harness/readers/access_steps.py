@@ -1,4 +1,4 @@
-"""Giving and ending access: shares, closed folders, links and the group."""
+"""Giving and ending access: shares, closed folders, links, the group and teams."""
 
 from collections.abc import Set
 
@@ -12,6 +12,7 @@ THE_GROUP = f"group/{GROUP}"
 ROLES = ("viewer", "viewer", "editor", "editor", "editor", "manager", "manager")
 # Each one costs a request in every step.
 LINK_COUNT_MAX = 4
+TEAM_COUNT_MAX = 2
 
 
 def is_shareable(spot: Spot) -> bool:
@@ -217,8 +218,7 @@ def link(turn: Turn) -> None:
     people = turn.world.people
     if sum(bool(turn.world.judge.sights[link.name].places) for link in people.links) >= LINK_COUNT_MAX:
         raise Impossible
-    # A team can let its editors make view links.
-    spot = turn.pick(is_shareable, EDITORS if turn.chance(0.3) else MANAGERS)
+    spot = turn.pick(is_shareable, MANAGERS)
     role = turn.one_of(("viewer", "editor")) if spot.is_folder else "viewer"
     name = f"link{len(people.links) + 1}"
     turn.say(turn.name(spot), role, "as", name)
@@ -276,6 +276,21 @@ def change_group(turn: Turn) -> None:
         give_teams_past(turn, {member.name})
 
 
+def create_team(turn: Turn) -> None:
+    people = turn.world.people
+    if len(people.teams) >= TEAM_COUNT_MAX:
+        raise Impossible
+    name = turn.one_of([name for name in FOLDER_NAMES if name not in people.teams])
+    chosen = turn.random.sample(MEMBERS, 3)
+    roles = ("manager", turn.one_of(("manager", "editor")), turn.one_of(("editor", "viewer")))
+    options = [word for who, role in zip(chosen, roles, strict=True) for word in (f"--{role}", who)]
+    turn.claim.actor = "administrator"
+    turn.concerned |= set(chosen)
+    turn.say(name, *options)
+    people.cluster.admin(*turn.how.split(), name, *options)
+    people.teams.append(name)
+
+
 STEPS = [
     *steps("share", share, {"POST /access": 8, "share": 1.5, "access grant": 0.5, "POST /links": 0.7}),
     *steps("share with history", share, {"POST /access": 0.7, "share": 0.7}),
@@ -291,4 +306,5 @@ STEPS = [
     *steps("remove a link", remove_link, {"DELETE /links/{id}": 0.5, "link remove": 0.3}),
     *steps("join the group", change_group, {"POST /groups/{name}": 0.7, "group add": 0.3}),
     *steps("leave the group", change_group, {"POST /groups/{name}": 0.7, "group remove": 0.3}),
+    *steps("create a team", create_team, {"admin team create": 0.7}),
 ]

@@ -43,12 +43,12 @@ EXEMPT = {
         ln, lock, unlock, pin, unpin, alarm dismiss, group rename, sync app|limit|pause|quit, admin user quota
         sync menu install|lock|remove|unlock, admin hold lift|set, admin protection audit-reads|release|window
         POST /changes pin, POST /folders|/groups|/inbox|/locks|/marks|/profile|/shared/seen, PUT /push
-        DELETE /alarms/{device}|/locks|/mentions|/push
+        DELETE /alarms/{device}|/locks|/mentions|/push, admin team rename, PATCH /organisation/teams/{login}
     """,
     "It takes a whole cluster back in time, which a run's history cannot follow": """
         admin archive get|recover|restore, admin backup restore
     """,
-    "Not joined yet: changes of owner, hand-overs, erasure and imports": """
+    "Not joined yet: changes of owner, hand-overs, erasure and imports, which lose track of files": """
         access give, admin import, admin namespace owner, admin user erase|hand-over|import
         POST /organisation/import|/organisation/people/{login}
     """,
@@ -63,7 +63,7 @@ EXEMPT = {
         group delete, admin break-glass, admin directory allow-removals|scim-token|sync, admin link remove
         admin namespace delete|split|undelete, admin rules set, admin user delete|disable|enable|export|promote
         POST /accounts|/accounts/{login}|/organisation/directory|/organisation/teams, PUT /organisation/rules
-        DELETE /groups/{name}, PATCH /organisation/teams/{login}
+        DELETE /groups/{name}
     """,
     "Not joined yet: changing a link, and syncing a part of one's files": """
         link resume, PATCH /links/{id}, sync add|exclude|include|remove, sync menu copy-public-link

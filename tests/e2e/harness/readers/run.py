@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from harness.cluster import Cluster
-from harness.readers import access_steps, file_steps, past_steps, replica_steps, team_steps
+from harness.readers import access_steps, file_steps, past_steps, replica_steps
 from harness.readers.file_steps import now
 from harness.readers.observer import Reach
 from harness.readers.people import WITNESS, People
@@ -14,7 +14,7 @@ from harness.readers.rules import Claim, Gift, Violation
 from harness.readers.turn import Impossible, Step, Turn, World
 from harness.waiting import eventually
 
-STEPS = [*file_steps.STEPS, *past_steps.STEPS, *access_steps.STEPS, *team_steps.STEPS, *replica_steps.STEPS]
+STEPS = [*file_steps.STEPS, *past_steps.STEPS, *access_steps.STEPS, *replica_steps.STEPS]
 # A run begins with these, so that the others have something to work on.
 OPENING = ("create a team", *["make a folder"] * 5, "set up a device")
 SWEEP_PERIOD = 60

@@ -8,8 +8,8 @@ use bytes::Bytes;
 use client::{Blocks, Cluster, Namespace};
 use env::Random;
 use env::time::{sleep, timeout};
-use proto::namespace::{Contents, Done, Expect, Op};
-use types::{ErrorCode, ErrorKind, NamespaceId, Path, Result};
+use proto::namespace::{Contents, Expect, Op};
+use types::{NamespaceId, Path, Result};
 
 use super::context::ShareContext;
 use super::guest::{apply, note};
@@ -64,7 +64,7 @@ pub struct Mover {
 
 impl Mover {
     /// Creates a folder in the owner's home, with a file that has a chunk. `annex` is the owner's too, but in
-    /// another slot, so that a move to it is a job.
+    /// another slot, so that a move to it is a copy and a deletion.
     pub async fn prepare(
         context: Arc<ShareContext>,
         cluster: Arc<Cluster>,
@@ -110,17 +110,12 @@ impl Mover {
             let leg = Leg { from: at.clone(), to: to.clone() };
             *self.leg.lock().expect("lock poisoned") = Some(leg.clone());
             let (source, target) = (self.namespace(at.0), self.namespace(to.0));
-            let send = || target.move_from(&blocks, (&source, &at.1, Expect::Any), (&to.1, Expect::Absent));
+            let moving = target.move_from(&blocks, (&source, &at.1), (&to.1, Expect::Absent));
             let interrupt_ms = match self.random.below(3) {
                 0 => 1 + self.random.below(INTERRUPT_MS),
                 _ => 60_000,
             };
-            let mut sent = timeout(Duration::from_millis(interrupt_ms), Box::pin(send())).await;
-            // The job outlives its request, so ask again until it is over. The observer decides how it went.
-            while !self.context.is_over() && !sent.as_ref().is_ok_and(is_final) {
-                sleep(Duration::from_millis(OBSERVE_PAUSE_MS)).await;
-                sent = timeout(OBSERVE_TIMEOUT, Box::pin(send())).await;
-            }
+            let _ = timeout(Duration::from_millis(interrupt_ms), moving).await; // The observer decides.
             match self.find(leg).await {
                 Some(found) => at = found,
                 None => break,
@@ -182,38 +177,28 @@ impl Mover {
         Arc::new(Namespace::of(self.cluster.clone(), id))
     }
 
-    async fn read_file(&self) -> Result<Hash> {
-        let (namespace, top) = match self.leg() {
-            None => self.home.clone(),
-            Some(leg) => {
-                let observation = self.observe(&leg).await?;
-                let is_there = observation.at_target.is_some();
-                self.note(observation);
-                if is_there { leg.to } else { leg.from }
-            }
-        };
-        let session = Session::of(self.cluster.clone(), self.namespace(namespace));
-        let path = Path::parse(&format!("{top}/old/c"))?;
-        let opened = session.namespace.open_version(&path, None).await?;
-        session.read(opened, None).await
-    }
-
     /// Finds the folder after recovery and verifies its file.
     pub async fn end(&self) -> std::result::Result<(), String> {
-        let mut found = with_retries(async || self.read_file().await).await;
-        // A job that was still running may have taken it away between the two requests.
-        if found.as_ref().is_err_and(|e| e.kind() == ErrorKind::NotFound) {
-            found = with_retries(async || self.read_file().await).await;
-        }
-        match found {
+        let (namespace, top) = &match self.leg().as_ref() {
+            None => self.home.clone(),
+            Some(leg) => {
+                let observation =
+                    with_retries(async || self.observe(leg).await).await.map_err(|e| e.to_string())?;
+                let is_there = observation.at_target.is_some();
+                self.note(observation);
+                if is_there { leg.to.clone() } else { leg.from.clone() }
+            }
+        };
+        let session = Session::of(self.cluster.clone(), self.namespace(*namespace));
+        let read = async || {
+            let path = Path::parse(&format!("{top}/old/c"))?;
+            let opened = session.namespace.open_version(&path, None).await?;
+            session.read(opened, None).await
+        };
+        match with_retries(read).await {
             Ok(hash) if hash == self.hash => Ok(()),
-            Ok(_) => Err(format!("the folder differs from what was stored, after {:?}", self.leg())),
-            Err(e) => Err(format!("the folder cannot be read after {:?}: {e}", self.leg())),
+            Ok(_) => Err(format!("{top} in {namespace} differs from what was stored")),
+            Err(e) => Err(format!("{top} in {namespace} cannot be read: {e}")),
         }
     }
-}
-
-/// Whether an answer shows that no earlier request for the same move is still at work.
-fn is_final(answer: &Result<Done>) -> bool {
-    !answer.as_ref().is_err_and(|e| e.is_transient() || e.code() == Some(ErrorCode::FileIsLocked))
 }

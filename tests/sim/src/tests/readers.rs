@@ -209,17 +209,6 @@ fn leaving_a_team_ends_the_grants_inside_it() {
 }
 
 #[test]
-fn a_gift_takes_the_shared_folders_in_it_along() {
-    let steps = [
-        ("ann", Act::Write, "/ann/a/b/c"),
-        ("ann", Act::Share("cy", Viewer, How::Plain), "/ann/a/b"),
-        ("ann", Act::Write, "/ann/a/b/c"),
-        ("ann", Act::Give("bob"), "/ann/a"),
-    ];
-    check(&steps, 0);
-}
-
-#[test]
 fn a_manager_who_lowers_his_own_role_still_closes() {
     check(&[("bob", Act::Write, "/blue/a"), ("bob", Act::Share("bob", Viewer, How::Only), "/blue")], 0);
 }
@@ -287,20 +276,4 @@ fn a_replica_sends_nothing_from_before_a_gap_in_its_access() {
         ("cy", Act::GoOnline("b"), "/red"),
     ];
     check(&steps, 1);
-}
-
-#[test]
-fn a_killed_move_gives_the_target_all_or_nothing() {
-    for ms in [0, 1, 2, 3, 5, 8, 13, 21, 34] {
-        let steps = [
-            ("ann", Act::Write, "/ann/a/b/c"),
-            ("ann", Act::Write, "/ann/a/b/c"),
-            ("ann", Act::Write, "/ann/a/d"),
-            ("bob", Act::Write, "/bob/a/b"),
-            ("bob", Act::Share("ann", Editor, How::Plain), "/bob/a"),
-            ("ann", Act::KillMove("/bob/a/c".to_owned(), ms), "/ann/a"),
-        ];
-        let run = Run::of(0, &steps.map(|(who, act, path)| Step(who, act, path.to_owned())), 0);
-        assert!(run.violation.is_none() && run.refusals.iter().all(|(at, _)| *at == 5), "{}", run.history());
-    }
 }

@@ -1,6 +1,6 @@
 import type { PersonLine } from '../../api/schema';
 import { Describe } from './Describe';
-import { ArchiveTeam, DeleteTeam, RenameTeam, RestoreTeam, TeamSettings } from './owners/TeamDialogs';
+import { RenameTeam } from './owners/RenameTeam';
 import { Erase } from './person/Erase';
 import { ExportPerson } from './person/ExportPerson';
 import { Leave } from './person/Leave';
@@ -19,10 +19,6 @@ const FOR_ONE = {
   secure: Secure,
   rename: Rename,
   renameTeam: RenameTeam,
-  teamSettings: TeamSettings,
-  archiveTeam: ArchiveTeam,
-  deleteTeam: DeleteTeam,
-  restoreTeam: RestoreTeam,
   welcome: Welcome,
   leave: Leave,
   rewind: RewindPerson,

@@ -15,7 +15,7 @@ import { SOURCES } from './accountText';
 import { AddMembers } from './AddMembers';
 import { QueryResult } from './QueryResult';
 import { Members } from './Members';
-import { RenameDialog } from './RenameDialog';
+import { RenameGroup } from './RenameGroup';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 
 export interface MemberChange {
@@ -48,16 +48,7 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
   const source = useGroups().data?.find(({ name }) => name === group)?.source;
   const [step, setStep] = useState<'rename' | 'delete'>();
   const back = () => setStep(undefined);
-  if (step === 'rename')
-    return (
-      <RenameDialog
-        title={t('Rename the group {name}', { name: quoted(label) })}
-        name={label}
-        onRename={(name) => changeMembers(group, { label: name })}
-        refresh={() => client.invalidateQueries({ queryKey: keys.groups })}
-        onClose={back}
-      />
-    );
+  if (step === 'rename') return <RenameGroup group={group} label={label} onClose={back} />;
   if (step === 'delete') return <DeleteGroup group={group} label={label} onBack={back} onClose={onClose} />;
   return (
     <Dialog title={t('Group {name}', { name: quoted(label) })} onClose={onClose} isWide>

@@ -72,7 +72,6 @@ const ACTION_LABELS: Record<string, string> = {
   'keys.change-unlock': t('Changed the unlock key'),
   'keys.destroy': t('Destroyed keys'),
   'keys.rotate': t('Rotated keys'),
-  'link.adopt': t('Adopted a link'),
   'link.change': t('Changed a link'),
   'link.resume': t('Resumed a link'),
   'link.create': t('Created a link'),
@@ -98,10 +97,6 @@ const ACTION_LABELS: Record<string, string> = {
   'share.create': t('Shared a file'),
   'share.end': t('Ended the share of a file'),
   'sign-in.refused': t('Failed to sign in'),
-  'team.archive': t('Archived a team folder'),
-  'team.delete': t('Deleted a team folder'),
-  'team.restore': t('Restored a team folder'),
-  'team.set': t('Changed the settings of a team folder'),
   'token.create': t('Invited a new node'),
   'token.revoke': t('Revoked a node invitation'),
 };

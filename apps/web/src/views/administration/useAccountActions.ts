@@ -1,6 +1,4 @@
 import {
-  Archive,
-  ArchiveRestore,
   AtSign,
   BadgeCheck,
   Database,
@@ -8,7 +6,6 @@ import {
   KeyRound,
   Mail,
   Pencil,
-  Settings,
   ShieldAlert,
   ShieldOff,
   Trash2,
@@ -17,7 +14,7 @@ import {
   UserX,
   type LucideIcon,
 } from 'lucide-react';
-import type { PersonLine, TeamCondition } from '../../api/schema';
+import type { PersonLine } from '../../api/schema';
 import { useSession } from '../../state/session';
 import { useSite } from '../../state/site';
 import type { Action } from '../../ui/Menu';
@@ -43,14 +40,10 @@ export function useAccountActions(
       ? [{ label, icon, isDangerous: what === 'delete', run: () => openDialog({ what, accounts }) }]
       : [];
   return (accounts) => {
-    // A team folder has states of its own.
+    // A team folder has no state of its own that its members would notice.
     const others = accounts.filter((each) => each.login !== login && each.kind !== 'team');
     const person = accounts.filter(({ kind }) => kind === 'person' && accounts.length === 1);
-    const teamIn = (...states: TeamCondition[]) =>
-      accounts.filter(
-        ({ team }) => team !== undefined && states.includes(team.state) && accounts.length === 1,
-      );
-    const team = teamIn('active', 'archived');
+    const team = accounts.filter(({ kind }) => kind === 'team' && accounts.length === 1);
     const other = person.filter((each) => others.includes(each));
     const coded = other.filter((each) => each.has_codes);
     const active = others.filter(isActive);
@@ -68,10 +61,6 @@ export function useAccountActions(
       ...forOne('rename', t('Change username'), AtSign, person),
       ...forOne('renameTeam', t('Rename'), Pencil, team),
       ...forAll('quota', t('Storage limit'), Database, accounts),
-      ...forOne('teamSettings', t('Settings'), Settings, team),
-      ...forOne('archiveTeam', t('Archive the folder'), Archive, teamIn('active')),
-      ...forOne('restoreTeam', t('Restore'), ArchiveRestore, teamIn('archived', 'deleted')),
-      ...forOne('deleteTeam', t('Delete'), Trash2, team),
       ...forOne('welcome', t('Send a welcome email'), Mail, welcome),
       ...forOne('reset', t('Reset password'), KeyRound, other),
       ...forOne('codes', t('Turn off two-factor authentication'), ShieldOff, coded),

@@ -28,7 +28,6 @@ import { notify } from '../../state/notices';
 import type { Action } from '../../ui/Menu';
 import { useKeepAction } from '../kept/useKeepAction';
 import { copyText } from '../sharing/copy';
-import { useMayLink } from '../sharing/useEditorLinks';
 import type { FolderDialogRequest } from './FolderDialogs';
 import { t } from '../../words/words';
 
@@ -43,7 +42,6 @@ export function useFolderActions(
   const favourites = useFavourites();
   const locks = useLocks(folder);
   const keepAction = useKeepAction();
-  const mayLink = useMayLink(folder, rights);
   return (entries: readonly Entry[]): Action[] => {
     const [entry] = entries;
     if (entry === undefined || entries.some(isBarred)) return [];
@@ -63,7 +61,7 @@ export function useFolderActions(
         icon: Download,
         run: () => download(folder, entries),
       }),
-      ...action(isOne && mayLink && !isGuest, {
+      ...action(isOne && rights.canShare && !isGuest, {
         label: t('Share'),
         icon: Share2,
         run: () => openDialog({ what: 'share', place: childOf(folder, entry.name), entry }),

@@ -1,14 +1,5 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
-import {
-  AtSign,
-  FileDown,
-  FolderSync,
-  Link2Off,
-  Reply,
-  Share2,
-  TriangleAlert,
-  type LucideIcon,
-} from 'lucide-react';
+import { AtSign, FileDown, FolderSync, Reply, Share2, TriangleAlert, type LucideIcon } from 'lucide-react';
 import { allowApp } from '../../api/inbox';
 import type { AppLeave, InboxItem, InboxKind } from '../../api/schema';
 import { viewOf } from '../../places/address';
@@ -30,7 +21,6 @@ const KINDS: Record<InboxKind, [LucideIcon, Words]> = {
   alarm: [TriangleAlert, 'A device of {who} has overwritten or deleted {files}, such as {name}.'],
   app_waits: [FolderSync, 'An app wants to send changes to {name}, which other people may read.'],
   app_outdated: [TriangleAlert, 'An app may have changes for {name} from before your access to it ended.'],
-  link_paused: [Link2Off, 'The link of {who} to {name} is paused until you adopt it.'],
 };
 
 export function InboxRow({ item }: { item: InboxItem }) {

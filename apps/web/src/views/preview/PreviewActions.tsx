@@ -10,7 +10,6 @@ import { Menu, type Action } from '../../ui/Menu';
 import { t } from '../../words/words';
 import { FolderDialogs, type FolderDialogRequest } from '../files/FolderDialogs';
 import { useKeepAction } from '../kept/useKeepAction';
-import { useMayLink } from '../sharing/useEditorLinks';
 import type { Siblings } from './useSiblings';
 
 interface Props {
@@ -33,7 +32,7 @@ export function PreviewActions({ place, entry, rights, siblings }: Props) {
     const neighbour = siblings.next ?? siblings.previous;
     replaceView(neighbour ? siblings.viewOf(neighbour.place) : siblings.origin);
   };
-  const canShare = useMayLink(folder, rights) && isMember;
+  const canShare = isMember && rights.canShare;
   const share = () => openDialog({ what: 'share', place, entry });
   const offers: [boolean, Action][] = [
     [canShare, { label: t('Share'), icon: Share2, run: share }],

@@ -6,7 +6,6 @@ import { dismissAlarm, fetchAlarms } from '../../api/rewinds';
 import type { OpenAlarm } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
-import { useSession } from '../../state/session';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { counted, t } from '../../words/words';
@@ -17,7 +16,7 @@ import './alarms.css';
 
 const POLL_PERIOD_MS = 30_000;
 
-/** A banner for each drive whose files a device seems to be destroying. */
+/** A banner for each device that seems to be destroying the user's files. */
 export function Alarms() {
   const client = useQueryClient();
   const { data: alarms = [] } = useQuery({
@@ -41,7 +40,7 @@ export function Alarms() {
               key={`${alarm.ns}:${alarm.device}`}
               alarm={alarm}
               onReview={() => review(alarm)}
-              onDismiss={() => dismiss.mutate(alarm)}
+              onDismiss={() => dismiss.mutate(alarm.device)}
             />
           ))}
         </div>
@@ -51,7 +50,7 @@ export function Alarms() {
           place={{ ns: reviewed.ns, path: '/' }}
           time={reviewed.since}
           alarm={reviewed}
-          onRewound={reviewed.may_dismiss ? () => dismiss.mutate(reviewed) : undefined}
+          onRewound={() => dismiss.mutate(reviewed.device)}
           onClose={() => review(undefined)}
         />
       )}
@@ -67,7 +66,6 @@ interface BannerProps {
 
 function Banner({ alarm, onReview, onDismiss }: BannerProps) {
   const client = useQueryClient();
-  const { login } = useSession();
   const who = useName(alarm.by);
   const device = alarm.device_name === null ? t('A device of {who}', { who }) : quoted(alarm.device_name);
   const signOut = useMutation({
@@ -77,7 +75,6 @@ function Banner({ alarm, onReview, onDismiss }: BannerProps) {
     onSettled: () =>
       Promise.all([keys.alarms, keys.devices].map((queryKey) => client.invalidateQueries({ queryKey }))),
   });
-  const time = formatDayAndClock(alarm.since);
   const values = { device, files: counted(alarm.count, 'file') };
   return (
     <div className="alarm">
@@ -88,10 +85,10 @@ function Banner({ alarm, onReview, onDismiss }: BannerProps) {
             ? t('{device} seems to have encrypted at least {files}.', values)
             : t('{device} has deleted at least {files}.', values)}
         </strong>{' '}
-        {alarm.folder !== '' && `${t('Folder: {name}.', { name: quoted(alarm.folder) })} `}
-        {alarm.example === ''
-          ? t('Since: {time}.', { time })
-          : t('Since: {time}. For example: {name}.', { time, name: quoted(alarm.example) })}
+        {t('Since: {time}. For example: {name}.', {
+          time: formatDayAndClock(alarm.since),
+          name: quoted(alarm.example),
+        })}
       </p>
       <div className="alarm-actions">
         <Button variant="danger" onClick={onReview}>
@@ -102,11 +99,7 @@ function Banner({ alarm, onReview, onDismiss }: BannerProps) {
             {t('Sign the device out')}
           </Button>
         )}
-        {alarm.may_dismiss && (
-          <Button onClick={onDismiss}>
-            {alarm.by === login ? t('This was me') : t('Accept the changes')}
-          </Button>
-        )}
+        <Button onClick={onDismiss}>{t('This was me')}</Button>
       </div>
     </div>
   );

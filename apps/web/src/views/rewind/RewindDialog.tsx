@@ -16,7 +16,7 @@ interface Props {
   /** The alarm whose damage is to be undone. */
   alarm?: OpenAlarm;
   /** Called when a rewind has ended, even if the dialog was closed before. */
-  onRewound?: (() => void) | undefined;
+  onRewound?: () => void;
   onClose: () => void;
 }
 

@@ -62,8 +62,7 @@ export function LinkRow({
             : t('Anyone with the link {may}', { may: roleInSentence(link.role) })}
         </span>
         <span className="soft">{factsOf(link, login, now).join(' · ')}</span>
-        {link.is_orphaned && <Orphaned link={link} />}
-        {link.is_lapsed && !link.is_orphaned && (
+        {link.is_lapsed && (
           <span className="soft">
             {t('This link no longer works, because your right to share this item ended.')}
           </span>
@@ -126,30 +125,6 @@ function Paused({ link, isOwn }: { link: Link; isOwn: boolean }) {
         </Button>
       )}
       <ProblemLine error={resume.error} />
-    </div>
-  );
-}
-
-function Orphaned({ link }: { link: Link }) {
-  const client = useQueryClient();
-  const adopt = useMutation({
-    mutationFn: () => changeLink(link.id, { adopt: true }),
-    onSettled: () =>
-      Promise.all([keys.allLinks, keys.inbox].map((queryKey) => client.invalidateQueries({ queryKey }))),
-  });
-  return (
-    <div className="link-older">
-      <span className="soft">
-        {t(
-          'This link is paused, because its creator may no longer share this. A manager can adopt it, at the same address.',
-        )}
-      </span>
-      {link.place !== null && (
-        <Button disabled={adopt.isPending} onClick={() => adopt.mutate()}>
-          {t('Adopt this link')}
-        </Button>
-      )}
-      <ProblemLine error={adopt.error} />
     </div>
   );
 }

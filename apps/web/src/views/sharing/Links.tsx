@@ -2,28 +2,19 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Inbox, Link2 } from 'lucide-react';
 import { useState } from 'react';
 import type { Link, LinkChanges, Role } from '../../api/schema';
-import { allowEditorLinks, createLink, fetchLinks } from '../../api/sharing';
+import { createLink, fetchLinks } from '../../api/sharing';
 import type { Place } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { ProblemLine } from '../../ui/States';
-import { Tick } from '../../ui/Tick';
 import { t } from '../../words/words';
 import { EditLink, LinkForm } from './LinkForm';
 import { LinkRow } from './LinkRow';
 import { NewAddress } from './NewAddress';
-import { useEditorLinks } from './useEditorLinks';
-
-interface Props {
-  place: Place;
-  isFolder: boolean;
-  /** A team's editor makes only links for viewing. */
-  isEditor: boolean;
-}
 
 /** Share links, which grant access to anyone who holds them. */
-export function Links({ place, isFolder, isEditor }: Props) {
+export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) {
   const client = useQueryClient();
   const links = useQuery({ queryKey: keys.links(place), queryFn: () => fetchLinks(place) });
   const [form, setForm] = useState<{ role: Role } | { link: Link }>();
@@ -53,7 +44,7 @@ export function Links({ place, isFolder, isEditor }: Props) {
       {form && 'link' in form && <EditLink link={form.link} onClose={close} />}
       {form && 'role' in form && (
         <LinkForm
-          isFolder={isFolder && !isEditor}
+          isFolder={isFolder}
           start={form}
           submit={t('Create public link')}
           error={create.error}
@@ -69,7 +60,7 @@ export function Links({ place, isFolder, isEditor }: Props) {
             <Link2 aria-hidden />
             {t('Create a public link')}
           </Button>
-          {isFolder && !isEditor && (
+          {isFolder && (
             <Button onClick={() => begin('uploader')}>
               <Inbox aria-hidden />
               {t('Request files')}
@@ -88,31 +79,7 @@ export function Links({ place, isFolder, isEditor }: Props) {
             <LinkRow key={link.id} link={link} onEdit={() => setForm({ link })} />
           ))}
         </ul>
-        {isFolder && !isEditor && <EditorsChoice place={place} />}
       </div>
     </section>
-  );
-}
-
-/** Lets a team's manager decide whether its editors may have links. */
-function EditorsChoice({ place }: { place: Place }) {
-  const client = useQueryClient();
-  const editors = useEditorLinks(place);
-  const allow = useMutation({
-    mutationFn: ([team, areAllowed]: [string, boolean]) => allowEditorLinks(team, areAllowed),
-    onSettled: () => client.invalidateQueries({ queryKey: keys.allLinks }),
-  });
-  if (!editors?.may_decide || editors.team === null) return null;
-  const { team } = editors;
-  return (
-    <>
-      <Tick
-        label={t('Editors may create links for viewing')}
-        note={t('This holds for the whole team folder. Turning it off pauses their links.')}
-        isTicked={allow.isPending ? allow.variables[1] : editors.are_allowed}
-        onChange={(areAllowed) => allow.mutate([team, areAllowed])}
-      />
-      <ProblemLine error={allow.error} />
-    </>
   );
 }

@@ -23,16 +23,15 @@ export function ShareDialog({ place, entry, onClose }: Props) {
   const details = useDetails(place);
   const id = details.data?.id;
   const isOutside = details.error instanceof Problem && details.error.isAccessEnded;
-  const isEditor = details.data?.role === 'editor';
   return (
     <Dialog title={t('Share {name}', { name: quoted(entry.name) })} onClose={onClose} isWide>
       <div className="share-parts">
-        {isEditor ? null : isFolder ? (
+        {isFolder ? (
           <People folder={place} name={entry.name} initialNs={entry.ns} isOutside={isOutside} />
         ) : (
           <FilePeople file={place} name={entry.name} />
         )}
-        {!isOutside && <Links place={place} isFolder={isFolder} isEditor={isEditor} />}
+        {!isOutside && <Links place={place} isFolder={isFolder} />}
       </div>
       <div className="share-foot">{id !== undefined && <CopyItemAddress id={id} />}</div>
     </Dialog>

@@ -18,6 +18,4 @@ export default {
   'To get emails, confirm your address under “Account”.':
     'Um E-Mails zu bekommen, bestätige deine Adresse unter „Konto“.',
   'Email me': 'E-Mail an mich',
-  'The link of {who} to {name} is paused until you adopt it.':
-    'Der Link von {who} zu {name} pausiert, bis er übernommen wird.',
 };

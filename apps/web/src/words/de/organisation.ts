@@ -89,8 +89,8 @@ export default {
   'Email is not set up, so you download their first passwords.':
     'E-Mail ist nicht eingerichtet, daher lädst du die ersten Passwörter herunter.',
   'The list is complete': 'Die Liste ist vollständig',
-  'Whoever came from an earlier list and is missing from this one is disabled. Whoever has groups here leaves all others.':
-    'Wer aus einer früheren Liste stammt und in dieser fehlt, wird deaktiviert. Wer hier Gruppen hat, verlässt alle anderen.',
+  'Whoever came from an earlier list and is missing from this one is disabled.':
+    'Wer aus einer früheren Liste stammt und in dieser fehlt, wird deaktiviert.',
   Preview: 'Vorschau',
   'This list changes nothing.': 'Diese Liste ändert nichts.',
   'To create and welcome by email: {accounts}': 'Zu erstellen und per E-Mail zu begrüßen: {accounts}',
@@ -98,9 +98,6 @@ export default {
   'no storage limit': 'keine Speichergrenze',
   'storage limit {size}': 'Speichergrenze {size}',
   'To disable and sign out: {accounts}': 'Zu deaktivieren und abzumelden: {accounts}',
-  'To add to groups:': 'In Gruppen aufzunehmen:',
-  'To take out of groups:': 'Aus Gruppen zu entfernen:',
-  'Memberships changed: {count}.': 'Geänderte Mitgliedschaften: {count}.',
   'Check these first:': 'Das sollte zuerst geprüft werden:',
   'These will be left out:': 'Das wird ausgelassen:',
   'Importing… Keep this page open.': 'Der Import läuft … Lass diese Seite geöffnet.',
@@ -120,8 +117,8 @@ export default {
     'Lade jetzt die ersten Passwörter für {accounts} herunter und gib jeder Person ihres. Sie werden nur einmal angeboten.',
   'Download passwords': 'Passwörter laden',
   'Paste a list from a spreadsheet': 'Liste aus einer Tabelle einfügen',
-  'The first line names the columns: login, and any of name, email, groups, quota and state.':
-    'Die erste Zeile nennt die Spalten: login und nach Wahl name, email, groups, quota und state.',
+  'The first line names the columns: login, and any of name, email, quota and state.':
+    'Die erste Zeile nennt die Spalten: login und nach Wahl name, email, quota und state.',
   'Choose a CSV file': 'CSV-Datei wählen',
   'New service account': 'Neues Dienstkonto',
   Application: 'Anwendung',
@@ -191,11 +188,8 @@ export default {
   'All of the owner’s files': 'Alle Dateien des Eigentümers',
   'Their own files': 'Die eigenen Dateien',
   'Their own files ({size})': 'Die eigenen Dateien ({size})',
-  'The successor gets these, with their trash and history. Members keep their access.':
-    'Das geht an die Nachfolge über, mit Papierkorb und Verlauf. Mitglieder behalten ihren Zugriff.',
-  'Handed over': 'Übergeben',
-  'Holds and exports of this person still cover these.':
-    'Aufbewahrungssperren und Exporte dieser Person umfassen das weiterhin.',
+  'The successor becomes the owner of these, but not of all that is in the trash. Members keep their access.':
+    'Das geht an die Nachfolge über, aber nicht alles im Papierkorb. Mitglieder behalten ihren Zugriff.',
   'Single files': 'Einzelne Dateien',
   'Others have shared them with this person alone.': 'Andere haben sie nur mit dieser Person geteilt.',
   'Without a successor, these stay with the disabled account. Members keep their access.':
@@ -294,28 +288,4 @@ export default {
   'no email address': 'keine E-Mail-Adresse',
   'can sign in': 'kann sich anmelden',
   'cannot sign in': 'kann sich nicht anmelden',
-  'Archive the team folder {name}?': 'Teamordner {name} archivieren?',
-  'Its members and links still read it, and nobody can change anything in it.':
-    'Mitglieder und Links können ihn weiter lesen, und niemand kann etwas darin ändern.',
-  'Archive the folder': 'Ordner archivieren',
-  Archived: 'Archiviert',
-  'No manager': 'Ohne Verwalter',
-  Settings: 'Einstellungen',
-  'Delete the team folder {name}?': 'Teamordner {name} löschen?',
-  'It leaves the files and devices of its members, and its links pause. You can restore it for 30 days, after which it is deleted forever, unless it is held.':
-    'Er verschwindet aus den Dateien und von den Geräten seiner Mitglieder, und seine Links pausieren. Er lässt sich 30 Tage lang wiederherstellen und wird dann endgültig gelöscht, sofern keine Sperre besteht.',
-  'Restore the team folder {name}?': 'Teamordner {name} wiederherstellen?',
-  'Its members and links can use it as before.': 'Mitglieder und Links können ihn wie zuvor nutzen.',
-  'Settings of {name}': 'Einstellungen von {name}',
-  'S3 bucket name (optional)': 'Name des S3-Buckets (optional)',
-  'Its members then reach it with their S3 keys. The name cannot be changed later.':
-    'Die Mitglieder erreichen ihn dann mit ihren S3-Schlüsseln. Der Name lässt sich später nicht ändern.',
-  'Keep their public links': 'Öffentliche Links behalten',
-  'The successor takes over those to what they may share, and the addresses go on working.':
-    'Die Nachfolge übernimmt die Links zu allem, was sie teilen darf, und die Adressen funktionieren weiter.',
-  'Adopted a link': 'Link übernommen',
-  'Archived a team folder': 'Teamordner archiviert',
-  'Deleted a team folder': 'Teamordner gelöscht',
-  'Restored a team folder': 'Teamordner wiederhergestellt',
-  'Changed the settings of a team folder': 'Einstellungen eines Teamordners geändert',
 };

@@ -193,20 +193,14 @@ export default {
     '{path} wurde nur teilweise kopiert. Lösche diese Kopie, bevor du es noch einmal versuchst. {cause}',
   'The copy lacks the folders that are closed to you, such as {path}. The rest was copied.':
     'In der Kopie fehlen die Ordner, die für dich geschlossen sind, etwa {path}. Der Rest wurde kopiert.',
-  'The move could not be finished. Nothing was lost. {cause}':
-    'Das Verschieben konnte nicht abgeschlossen werden. Nichts ist verloren gegangen. {cause}',
+  'The move was interrupted, and may have left a copy in the target folder. {cause}':
+    'Das Verschieben wurde unterbrochen und hat vielleicht eine Kopie im Zielordner hinterlassen. {cause}',
   'It was moved, but not all of its links and members followed. Check who has access.':
     'Es wurde verschoben, aber nicht alle Links und Mitglieder sind gefolgt. Prüfe, wer Zugriff hat.',
-  '{path} is being moved. Try again when that has ended.':
-    '{path} wird gerade verschoben. Versuch es danach noch einmal.',
-  '{path} is closed or belongs to somebody else, so it cannot go to another owner. Move it out first.':
-    '{path} ist geschlossen oder gehört jemand anderem und kann darum nicht mitkommen. Verschiebe diesen Ordner zuerst heraus.',
   '{path} was only partly restored. Look for the rest in the trash. {cause}':
     '{path} wurde nur teilweise wiederhergestellt. Suche den Rest im Papierkorb. {cause}',
   'The rewind has begun, but not in {path}. {cause}':
     'Das Zurückspulen hat begonnen, aber nicht in {path}. {cause}',
   'The mail server has refused this email. Check the address, or ask an administrator.':
     'Der Mailserver hat diese E-Mail abgelehnt. Prüfe die Adresse oder frage die Verwaltung.',
-  'This team folder is archived, so nothing in it can change. Ask an administrator.':
-    'Dieser Teamordner ist archiviert, deshalb lässt sich nichts darin ändern. Die Administration kann ihn wiederherstellen.',
 };

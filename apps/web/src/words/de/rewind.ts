@@ -88,7 +88,4 @@ export default {
   'Everyone else’s changes stay.': 'Die Änderungen aller anderen bleiben.',
   'The history covers the last {days}. Choose a later time.':
     'Der Verlauf umfasst die letzten {days}. Wähle einen späteren Zeitpunkt.',
-  'Folder: {name}.': 'Ordner: {name}.',
-  'Since: {time}.': 'Seit: {time}.',
-  'Accept the changes': 'Änderungen annehmen',
 };

@@ -195,10 +195,4 @@ export default {
     'Dieser Link funktioniert nicht, weil er älter ist, als deine Organisation erlaubt. Erstelle einen neuen.',
   'This link does not work, because your organisation does not allow its creator public links. Share with people instead.':
     'Dieser Link funktioniert nicht, weil deine Organisation der Person, die ihn erstellt hat, keine öffentlichen Links erlaubt. Teile stattdessen mit Personen.',
-  'Editors may create links for viewing': 'Wer bearbeiten darf, darf Links zum Ansehen erstellen',
-  'This holds for the whole team folder. Turning it off pauses their links.':
-    'Das gilt für den ganzen Teamordner. Beim Ausschalten pausieren diese Links.',
-  'This link is paused, because its creator may no longer share this. A manager can adopt it, at the same address.':
-    'Dieser Link pausiert, weil die Person, die ihn erstellt hat, dies nicht mehr teilen darf. Wer den Ordner verwaltet, kann ihn mit derselben Adresse übernehmen.',
-  'Adopt this link': 'Diesen Link übernehmen',
 };

@@ -39,6 +39,13 @@ pub fn open_document(state: &dyn Read, file: InodeId) -> Result<Option<StoredDoc
     })
 }
 
+/// Whether a file lacks edits that its document has.
+pub fn is_being_edited(state: &dyn Read, file: InodeId) -> Result<bool> {
+    client_read(|| {
+        Ok(load::<DocumentHead>(state, &of_document(file))?.is_some_and(|head| head.floor < head.head))
+    })
+}
+
 /// What a follower lacks.
 pub fn document_tail(state: &dyn Read, cursor: &DocumentCursor) -> Result<DocumentTail<Manifest>> {
     client_read(|| {

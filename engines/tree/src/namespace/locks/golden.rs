@@ -1,4 +1,4 @@
-//! Golden row encodings of locks.
+//! Golden row encodings of feature level 14.
 #![cfg(test)]
 
 use expect_test::expect;
@@ -36,13 +36,6 @@ fn lock_rows_are_frozen() {
         locked entries: 01025b = 01010002
     "#]],
     );
-}
-
-#[test]
-fn entries_in_transit_are_frozen() {
-    let slot = Slot::new(0x0102).unwrap();
-    let moving = row("in transit", key::start_of(slot, Table::InTransit), &InTransitRow(vec![InodeId(300)]));
-    golden::check::<NamespaceMachine>(&[moving], expect![[""]]);
 }
 
 #[test]

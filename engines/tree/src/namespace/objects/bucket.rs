@@ -78,7 +78,7 @@ pub fn create_bucket(
 ) -> Result<NamespaceId, Failure> {
     let row = changed(BucketRow::default(), &changes)?;
     if let Some(id) = load::<NamespaceId>(draft, &of_name(name_slot(name), name))? {
-        return refuse(match id.slot() == name_slot(name) && namespace_row(draft, id)?.owner == owner {
+        return refuse(match namespace_row(draft, id)?.owner == owner {
             true => Error::exists(BUCKET_IS_YOURS).with_code(ErrorCode::BucketIsYours),
             false => Error::exists(format!("another user owns bucket {name}: choose another name")),
         });

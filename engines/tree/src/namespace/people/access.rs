@@ -17,7 +17,6 @@ use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::namespace::sharing::key::of_tie;
 use crate::namespace::sharing::past;
 use crate::namespace::sharing::row::{RootRow, TieRow};
-use crate::namespace::sharing::teams::row_around;
 use crate::row::{decode, load, scan_page};
 
 /// The grants of these principals on a namespace. One lookup each, regardless of other grants.
@@ -198,13 +197,8 @@ fn grant(
     }
     let reduces_access = old.as_ref().is_some_and(|old| old.role != new.role || new.until.is_some());
     // A manager's links last as long as the grant does, so renewing it must not make it a new one.
-    // So do those of a team's editor who becomes a manager.
-    let is_promoted =
-        old.as_ref().is_some_and(|old| (old.role, new.role) == (AccessRole::Editor, AccessRole::Manager))
-            && row_around(draft, namespace)?.is_some_and(|(_, team)| team.editor_links.is_some());
-    let is_renewal = |old: &AccessRow| {
-        (old.role == new.role || is_promoted) && old.until.is_none_or(|until| new.since <= until)
-    };
+    let is_renewal =
+        |old: &AccessRow| old.role == new.role && old.until.is_none_or(|until| new.since <= until);
     let renewed = old.as_ref().filter(|old| draft.at.level >= LEVEL_TEAMS && is_renewal(old));
     let since = renewed.map_or(new.since, |old| old.since);
     let history = history_of(draft, namespace, old.as_ref(), &new)?;

@@ -28,7 +28,6 @@ use crate::failure::{Failure, Halt, split_refusal};
 use crate::namespace::protection::{self, restored};
 use crate::namespace::read::each_in_table;
 use crate::namespace::row::{Pointer, bad_key};
-use crate::namespace::sharing::heritage;
 use crate::namespace::table::{OnRestore, Table};
 use crate::row::load;
 
@@ -121,15 +120,12 @@ pub fn carry(
 /// A person, with their home. Another history may have given their login to somebody else, but no home.
 pub type Erased = (Login, NamespaceId);
 
-/// The people whom a partition has erased, once for each home that they have had.
+/// The people whom a partition has erased.
 pub fn erased(state: &dyn Read) -> types::Result<BTreeSet<Erased>> {
     let mut found = BTreeSet::new();
     let read = each_in_table(state, Table::Erased, |key, _| {
         let login = trees::login_in(key).ok_or_else(bad_key::<AccountRow>)?;
-        if let Some(AccountRow { home, .. }) = load(state, &key::of_account(&login))? {
-            let homes = heritage::of(state, home)?.earlier_homes.into_iter().chain([home]);
-            found.extend(homes.map(|home| (login.clone(), home)));
-        }
+        found.extend(load::<AccountRow>(state, &key::of_account(&login))?.map(|row| (login, row.home)));
         Ok(())
     });
     read.map(|()| found).map_err(Halt::into_error)

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use kv::{Order, Read};
 use proto::accounts::{AccountState, login_slot};
-use proto::command::{LEVEL_KEEP, LEVEL_NEWEST};
+use proto::command::LEVEL_KEEP;
 use proto::comments::Comment;
 use proto::groups::{GroupChange, group_slot};
 use proto::people::PeopleChanged;
@@ -25,7 +25,7 @@ use crate::namespace::protection::{alarm, legal_hold};
 use crate::namespace::read::{client_read, first_in_table};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::namespace::table::{OnErasure, Table};
-use crate::namespace::{catalog, comments, drive, holdings};
+use crate::namespace::{catalog, comments, drive};
 use crate::row::{decode, first_key, load, scan_page};
 
 /// Why a person is erased.
@@ -77,9 +77,7 @@ pub fn erasure_steps(
             let (start, end) = key::reach(&who, None);
             scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, _| {
                 let id = key::reached(key).ok_or_else(bad_key::<Pointer>)?;
-                if load::<NamespaceRow>(state, &of_namespace(id))?.is_some_and(|row| row.owner == who)
-                    && !is_spared(state, id)?
-                {
+                if load::<NamespaceRow>(state, &of_namespace(id))?.is_some_and(|row| row.owner == who) {
                     found.namespaces += 1;
                     found.held.extend(hindrance(state, Loss::Everything(id), now)?.map(|_| id));
                 }
@@ -174,9 +172,6 @@ fn erase_namespace(
     if row.owner != who.to_string() {
         return Ok(split_refusal(access::change(draft, id, vec![(who, None)], None, ""))?.unwrap_or_default());
     }
-    if draft.at.level >= LEVEL_NEWEST && is_spared(draft, id)? {
-        return Ok(PeopleChanged::default());
-    }
     let clearance = occasion.clear(draft, Loss::Everything(id))?;
     for found in alarm::all(draft, id.slot(), &row.owner)? {
         alarm::change(draft, id.slot(), &row.owner, proto::protection::AlarmChange::End(found.device))?;
@@ -184,11 +179,6 @@ fn erase_namespace(
     catalog::destroy(draft, &clearance, id, row)?;
     // Members must not read it from a replica that lags.
     Ok(PeopleChanged { about: vec![About::SLOT_MOVE], ..PeopleChanged::default() })
-}
-
-/// What lies in somebody else's folder holds their work too.
-fn is_spared(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
-    Ok(split_refusal(holdings::lies_in(state, id))?.is_ok_and(|outer| outer.is_some()))
 }
 
 /// Comments on a held file stay.

@@ -114,7 +114,7 @@ pub(in crate::namespace) fn charge(
 
 /// Makes a change that is charged to an owner, but that no quota may refuse. Where the owner has no lease yet, they get
 /// an empty one, so that their next write asks for more.
-pub(in crate::namespace) fn without_limit(
+pub(super) fn without_limit(
     draft: &mut Draft<'_>,
     slot: Slot,
     owner: &str,

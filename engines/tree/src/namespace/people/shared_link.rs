@@ -8,7 +8,6 @@ use proto::marks::{Arrival, Marks};
 use proto::people::{NewSharedLink, PeopleChanged};
 use proto::revocations::About;
 use proto::shares::AccessRole;
-use proto::teams::ReceiveLink;
 use types::{DeviceId, Error, Login, Millis, Result, Slot};
 
 use super::device_id::next_device;
@@ -23,8 +22,6 @@ use crate::limits::{
 use crate::namespace::key::{owner_of, start_of};
 use crate::namespace::read::{client_read, first_in_table};
 use crate::namespace::row::{Pointer, bad_key};
-use crate::namespace::sharing::key::of_adopted;
-use crate::namespace::sharing::row::AdoptedRow;
 use crate::namespace::table::Table;
 use crate::row::{load, scan_page};
 
@@ -236,46 +233,6 @@ pub(super) fn add(
         index(draft, id, target, &LinkTermsRow { granted: more.granted.max(draft.at.time), ..more });
     }
     Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() })
-}
-
-/// Stores an adopted link as it was. If its heir has it already, that one is the answer.
-pub(super) fn receive(draft: &mut Draft<'_>, link: ReceiveLink) -> Result<PeopleChanged, Failure> {
-    let ReceiveLink { heir, info, hash, password, terms, salt, granted } = link;
-    // An heir can be the maker, whose link has lapsed.
-    for id in ids(draft, &heir)?.into_iter().filter(|id| *id > info.id || id.slot() != info.id.slot()) {
-        if load::<SharedLinkRow>(draft, &key::of_shared_link(id))?.is_some_and(|row| row.hash == hash) {
-            return Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() });
-        }
-    }
-    let (target, LinkInfo { name, created, expires, download_limit, download_count, .. }) =
-        (info.target(), info);
-    let new = NewSharedLink { hash, target, password, name, expires, download_limit };
-    let changed = add(draft, &heir, new, LinkTermsRow { terms, salt, granted })?;
-    if let Some(id) = changed.device
-        && let Some(row) = load::<SharedLinkRow>(draft, &key::of_shared_link(id))?
-    {
-        draft.put(key::of_shared_link(id), &SharedLinkRow { created, download_count, ..row });
-    }
-    Ok(changed)
-}
-
-/// Removes a link that was adopted, and notes what it has become.
-pub(super) fn pass(
-    draft: &mut Draft<'_>,
-    id: DeviceId,
-    successor: DeviceId,
-) -> Result<PeopleChanged, Failure> {
-    let Some(row) = load::<SharedLinkRow>(draft, &key::of_shared_link(id))? else {
-        return refuse(Error::not_found(format!("there is no link {id}")));
-    };
-    let about = Vec::from_iter(remove(draft, &row.login, id)?);
-    draft.put(of_adopted(id), &AdoptedRow(successor));
-    Ok(PeopleChanged { about, ..PeopleChanged::default() })
-}
-
-/// The link that an adopted link's address leads to.
-pub fn adopted_as(state: &dyn Read, id: DeviceId) -> Result<Option<DeviceId>> {
-    client_read(|| Ok(load::<AdoptedRow>(state, &of_adopted(id))?.map(|row| row.0)))
 }
 
 /// Forgets a link's pause and its makers. The caller records the new ones, as for a link that was just made.

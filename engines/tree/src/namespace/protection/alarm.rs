@@ -47,24 +47,6 @@ pub fn list_alarms(state: &dyn Read, id: NamespaceId) -> Result<Vec<Alarm>> {
     client_read(|| Ok(all(state, id.slot(), &namespace_row(state, id)?.owner)?))
 }
 
-/// All alarms of a partition.
-pub fn every_alarm(state: &dyn Read) -> Result<Vec<Alarm>> {
-    let mut found = Vec::new();
-    let read = each_in_table(state, Table::Alarm, |_, value| {
-        found.push(decode(value)?);
-        Ok(())
-    });
-    read.map(|()| found).map_err(Halt::into_error)
-}
-
-/// Lets a team's alarms name its folder. Earlier releases named its account's home.
-pub fn point_at(draft: &mut Draft<'_>, owner: &str, folder: NamespaceId) -> Result<(), Halt> {
-    for alarm in all(draft, folder.slot(), owner)? {
-        draft.put(key_of(folder.slot(), owner, alarm.device), &Alarm { namespace: folder, ..alarm });
-    }
-    Ok(())
-}
-
 /// The slot, owner and device of each alarm whose time of raising `is_over`.
 pub fn expired_alarms(
     state: &dyn Read,

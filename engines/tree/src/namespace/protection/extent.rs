@@ -55,11 +55,6 @@ impl FolderExtents {
         Ok(Self(inner))
     }
 
-    /// The namespace that a folder lies in.
-    pub fn around(&self, id: NamespaceId) -> Option<NamespaceId> {
-        self.0.iter().find(|(outer, inner)| **outer != id && inner.contains(&id)).map(|(outer, _)| *outer)
-    }
-
     /// A namespace and the folders in it, at any depth.
     pub fn of(&self, top: NamespaceId) -> BTreeSet<NamespaceId> {
         let (mut found, mut waiting) = (BTreeSet::new(), vec![top]);

@@ -53,8 +53,6 @@ pub enum Loss<'a> {
     Repeated(&'a Loss<'a>),
     /// Rows whose content a migration has put into others.
     Converted(NamespaceId),
-    /// The rows of a move that has failed. Nobody could read them, and their originals stay.
-    Unlanded(NamespaceId),
 }
 
 /// Whose rows a clearance is for.
@@ -74,7 +72,6 @@ impl Subject {
             | Loss::Hidden(id)
             | Loss::Namespace(id)
             | Loss::Everything(id)
-            | Loss::Unlanded(id)
             | Loss::Converted(id) => Self::Namespace(id),
             Loss::Comment(file, ..) => Self::File(file),
             Loss::Account(login) => Self::Account(login.clone()),
@@ -208,7 +205,7 @@ pub fn hindrance(state: &dyn Read, loss: Loss<'_>, now: Millis) -> Result<Option
             legal(is_file_held || legal_hold::held_person(state, author)?.is_some())
         }
         Loss::Account(login) => legal(legal_hold::is_on_account(state, login)?),
-        Loss::Repeated(_) | Loss::Converted(_) | Loss::Unlanded(_) => None,
+        Loss::Repeated(_) | Loss::Converted(_) => None,
     })
 }
 
@@ -217,8 +214,7 @@ pub fn check_move(state: &dyn Read, source: NamespaceId, target: NamespaceId) ->
     let Some(found) = any_hold(state, source)? else { return Ok(()) };
     let has_names = crate::level::level(state)? >= LEVEL_KEEP;
     let escapes = any_hold(state, target)?.is_none()
-        || (has_names && !legal_hold::lacking(state, source, target)?.is_empty())
-        || !legal_hold::held_leavers(state, source)?.is_subset(&legal_hold::held_leavers(state, target)?);
+        || (has_names && !legal_hold::lacking(state, source, target)?.is_empty());
     match found {
         _ if !escapes => Ok(()),
         Hindrance::LegalHold if has_names => refuse(

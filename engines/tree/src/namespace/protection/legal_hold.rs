@@ -27,7 +27,7 @@ use crate::namespace::people::key::of_account;
 use crate::namespace::people::row::AccountRow;
 use crate::namespace::read::{client_read, each_in_table, namespace_row};
 use crate::namespace::row::{NamespaceRow, bad_key};
-use crate::namespace::sharing::{heritage, name_at};
+use crate::namespace::sharing::name_at;
 use crate::namespace::table::Table;
 use crate::row::{PARTITION, decode, load, scan_page};
 
@@ -99,16 +99,9 @@ pub fn applies(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
     Ok(!on(state, id)?.is_empty() || held_owner(state, id)?.is_some())
 }
 
-/// The owner of a namespace, or somebody from whom it was handed over, if they are held.
+/// The owner of a namespace, if they are held.
 pub fn held_owner(state: &dyn Read, id: NamespaceId) -> Result<Option<Login>, Halt> {
-    let owner = row_of(state, id)?.map_or(Ok(None), |row| held_person(state, &row.owner))?;
-    Ok(owner.or(held_leavers(state, id)?.pop_first()))
-}
-
-/// The held people from whom a namespace was handed over.
-pub fn held_leavers(state: &dyn Read, id: NamespaceId) -> Result<BTreeSet<Login>, Halt> {
-    let leavers = heritage::of(state, id)?.leavers;
-    Ok(if leavers.is_empty() { leavers } else { &leavers & &people(state)?.logins })
+    row_of(state, id)?.map_or(Ok(None), |row| held_person(state, &row.owner))
 }
 
 /// The person with this identity, if they are held. Their account may be in any partition.
@@ -286,21 +279,6 @@ pub fn outlast_owner(draft: &mut Draft<'_>, id: NamespaceId, row: &NamespaceRow)
         let terms = LegalHold { reason, by: row.owner.clone(), since: draft.at.time };
         let hold = HoldRow { id, origin: Some(id), name: former_owner_hold(&login), terms };
         draft.put(hold.key(), &hold.terms);
-    }
-    Ok(())
-}
-
-/// Lets a person's holds lie on their new home. They go on covering what they did.
-pub fn move_home(draft: &mut Draft<'_>, old: NamespaceId, new: NamespaceId) -> Result<(), Halt> {
-    let mut holds = within(draft, key::table_range(old.slot(), Table::LegalHold))?;
-    holds.retain(|hold| hold.source() == old);
-    for hold in holds {
-        draft.delete(hold.key());
-        let moved = HoldRow { origin: Some(new), ..hold };
-        draft.put(moved.key(), &moved.terms);
-        if moved.id == old {
-            draft.put(HoldRow { id: new, ..moved.clone() }.key(), &moved.terms);
-        }
     }
     Ok(())
 }

@@ -14,16 +14,13 @@ use super::key::{PendingErase, of_pending_erase};
 use super::thin::{VersionSummary, thin};
 use super::{pins, row_of};
 use crate::failure::Halt;
-use crate::limits::{
-    JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, TEAM_GRACE_TIME, VERSION_SCAN_COUNT,
-};
+use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_SCAN_COUNT};
 use crate::namespace::catalog::next_after;
-use crate::namespace::drive::volumes_within;
 use crate::namespace::key;
 use crate::namespace::protection::gate::{Loss, hindrance};
 use crate::namespace::read::{client_read, first_in_table, root_above};
 use crate::namespace::row::{NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
-use crate::namespace::sharing::{teams, trashed};
+use crate::namespace::sharing::trashed;
 use crate::namespace::table::Table;
 use crate::row::{decode, load, scan_page};
 
@@ -237,17 +234,6 @@ pub fn overdue(
                 {
                     commands.push(RetentionCommand::PurgeDeleted(id));
                 }
-                continue;
-            }
-            if let Some(since) = teams::deleted_since(state, id)? {
-                let age_ms = (TEAM_GRACE_TIME.as_millis() as u64).max(terms.window_ms);
-                let mut is_due = terms.is_over(since, Some(age_ms));
-                for volume in volumes_within(state, id)? {
-                    for loss in [Loss::Hidden(volume), Loss::Namespace(volume)] {
-                        is_due = is_due && hindrance(state, loss, terms.now)?.is_none();
-                    }
-                }
-                commands.extend(is_due.then_some(RetentionCommand::PurgeDeleted(id)));
                 continue;
             }
             if trashed::is_spent(state, id)? {

@@ -16,10 +16,8 @@ use crate::limits::{REWIND_KEPT_COUNT, REWIND_LOOK_BACK_COUNT, REWIND_RECORD_COU
 use crate::namespace::key::of_record;
 use crate::namespace::origin::Origins;
 use crate::namespace::read::namespace_row;
-use crate::namespace::sharing::key::of_seat;
 use crate::namespace::sharing::nesting::enclosing;
-use crate::namespace::sharing::row::SeatRow;
-use crate::row::{decode, load, scan_page};
+use crate::row::{decode, scan_page};
 
 /// The rewinds that ran since the time, or since the time of one of those, in the scope's namespaces or around them.
 pub fn other_rewinds(
@@ -83,9 +81,6 @@ fn each_between(
         {
             return Ok(());
         }
-        if is_placing(state, &record)? {
-            return Ok(());
-        }
         if *author != *record.author {
             author = record.author.as_str().into();
         }
@@ -100,17 +95,4 @@ fn each_between(
 visit(Authorship { time, volume, seq, author: author.clone(), device, is_deletion, is_joint }, record)
     })
     .map(drop)
-}
-
-/// Whether a record only follows somebody's access, which no rewind changes: the cluster has put a mount in a home or
-/// taken it out, or a drive has got its seat, without which it would go to the trash.
-fn is_placing(state: &dyn Read, record: &Record) -> Result<bool, Halt> {
-    let is_by_node = record.author.starts_with("node/");
-    Ok(match &record.change {
-        Change::Created { entry, .. } if entry.mount().is_some() => {
-            is_by_node || load::<SeatRow>(state, &of_seat(entry.inode))?.is_some()
-        }
-        Change::Removed { entry, .. } => is_by_node && entry.mount().is_some(),
-        _ => false,
-    })
 }

@@ -5,14 +5,13 @@ use proto::rewind::{CountChanges, RewindRequest, RewindScope, RewindVolume, Undo
 use types::{Error, Millis, NamespaceId, Result, Seq};
 
 use super::job;
-use crate::failure::{Failure, refuse};
+use crate::failure::Failure;
 use crate::limits::{CHANGE_PERIOD_COUNT_MAX, REWIND_RECORD_COUNT_MAX};
 use crate::namespace::drive::{MaySee, volumes_within};
 use crate::namespace::objects::horizon::{horizon, is_unversioned};
 use crate::namespace::protection::partition_rules;
 use crate::namespace::read::{client_read, namespace_row};
 use crate::namespace::row::NamespaceRow;
-use crate::namespace::sharing::heritage;
 use crate::namespace::sharing::veil::last_until;
 
 /// What a rewind covers now. `own` is the identity that [`Undoing::Own`] means. It goes back no further than the
@@ -32,7 +31,6 @@ pub fn rewind_scope(
     if client_read(|| Ok(is_unversioned(state, request.namespace)?))? {
         check_unversioned(state, &request, may_recover)?;
     }
-    client_read(|| check_same_home(state, &request))?;
     let mut volumes = Vec::new();
     for id in client_read(|| volumes_within(state, request.namespace))? {
         if id != request.namespace && !may_edit(id)? {
@@ -69,18 +67,6 @@ pub fn rewind_scope(
         )).because(types::reason::too_many_changes()));
     }
     Ok(RewindScope { request, own, volumes })
-}
-
-/// The past of a home that was handed over has gone with it.
-fn check_same_home(state: &dyn Read, request: &RewindRequest) -> Result<(), Failure> {
-    match heritage::of(state, request.namespace)?.earlier_homes.last() {
-        Some(earlier) if request.time < namespace_row(state, request.namespace)?.created => {
-            refuse(Error::invalid(format!(
-                "the files of that time were handed over, with their past: rewind them where they are now, in id:{earlier}"
-            )))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// All the past that a bucket without versioning has is what the protection window hides.

@@ -13,7 +13,7 @@ use proto::shares::AccessRole;
 use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Path, Seq, Slot};
 
 use super::key;
-use super::row::{AdoptedRow, ClockRow, PastRow, Return, RootRow, Source, TeamRow, TieRow, TrashedRow};
+use super::row::{ClockRow, PastRow, Return, RootRow, Source, TeamRow, TieRow, TrashedRow};
 use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of, of_subscription};
@@ -84,8 +84,6 @@ fn rows_about_readers_are_frozen() {
     let grant =
         AccessRow { role: AccessRole::Viewer, by: "b".into(), since: Millis(1), until: None, history };
     let folders = [(Path::parse("/a").unwrap(), KnownFolder::Doubtful)].into();
-    let (state, editor_links) = (proto::teams::TeamState::Deleted(Millis(2)), Some(Millis(3)));
-    let team = TeamRow { owner: "t".into(), founded: Millis(1), state, editor_links };
     let rows = [
         row("past", key::of_past(inode), &past),
         row(
@@ -93,8 +91,7 @@ fn rows_about_readers_are_frozen() {
             key::of_clock(slot),
             &ClockRow { latest: Millis(1), has_arrivals: true, returned: Millis(2) },
         ),
-        row("team", key::of_team(id), &team),
-        row("adopted link", key::of_adopted(DeviceId::new(slot, 5)), &AdoptedRow(DeviceId(2))),
+        row("team", key::of_team(id), &TeamRow { owner: "t".into(), founded: Millis(1) }),
         row("tie", key::of_tie(inode, &ann), &TieRow(NamespaceId(1))),
         row("grant", people_key::of_access(id, &types::Principal::User(ann)), &grant),
         row(
@@ -108,8 +105,7 @@ fn rows_about_readers_are_frozen() {
         expect![[r#"
         past: 010214000000000005 = 01010004000201010202016d0203010203010401017205060107
         clock: 010215 = 010100010102
-        team: 010216000000000007 = 01010001740102020103
-        adopted link: 01021b000000000005 = 01010002
+        team: 010216000000000007 = 010100017401
         tie: 010217000000000005616e6e = 01010001
         grant: 01027800000000000700757365722f616e6e = 0101000001620100020103
         known: 0102180102000000000005 = 010100010101610201
@@ -196,28 +192,6 @@ fn team_rows_are_frozen() {
         link by namespace: ffff2d6e01020000000000070102000000000005 = 010100
         link by item: ffff2d6901020000000000050102000000000005 = 010100
         link by recipient: ffff2d72616e6e000102000000000005 = 010100
-    "#]],
-    );
-}
-
-#[test]
-fn heritage_rows_are_frozen() {
-    let slot = Slot::new(0x0102).unwrap();
-    let heritage = super::row::HeritageRow {
-        leavers: [Login::parse("ann").unwrap()].into(),
-        earlier_homes: vec![NamespaceId(3)],
-        seat: Some(InodeId(4)),
-    };
-    let seat = super::row::SeatRow { drive: NamespaceId(3), is_live: true };
-    let rows = [
-        row("heritage", key::of_heritage(NamespaceId::new(slot, 7)), &heritage),
-        row("seat", key::of_seat(InodeId::new(slot, 5)), &seat),
-    ];
-    golden::check::<NamespaceMachine>(
-        &rows,
-        expect![[r#"
-        heritage: 01020c000000000007 = 0101000103616e6e01030104
-        seat: 01020d000000000005 = 0101000301
     "#]],
     );
 }

@@ -1,8 +1,8 @@
 //! Row keys for shared folders.
 
-use types::{DeviceId, InodeId, Login, NamespaceId, Seq, Slot};
+use types::{InodeId, Login, NamespaceId, Seq, Slot};
 
-use crate::namespace::key::{inode, key, namespace, rows_of, split, start_of};
+use crate::namespace::key::{inode, namespace, rows_of, split, start_of};
 use crate::namespace::table::Table;
 
 /// Key of a [`RootRow`](super::row::RootRow), by the root directory.
@@ -69,19 +69,4 @@ pub fn of_team(id: NamespaceId) -> Vec<u8> {
 /// Key of a [`TieRow`](super::row::TieRow), by the file or the shared folder's root.
 pub fn of_tie(item: InodeId, login: &Login) -> Vec<u8> {
     inode(item, Table::Tie, &[login.as_str().as_bytes()])
-}
-
-/// Key of a [`HeritageRow`](super::row::HeritageRow).
-pub fn of_heritage(id: NamespaceId) -> Vec<u8> {
-    namespace(id, Table::Heritage, &[])
-}
-
-/// Key of a [`SeatRow`](super::row::SeatRow).
-pub fn of_seat(mount: InodeId) -> Vec<u8> {
-    inode(mount, Table::Seat, &[])
-}
-
-/// Key of an [`AdoptedRow`](super::row::AdoptedRow), by the link's former id.
-pub fn of_adopted(link: DeviceId) -> Vec<u8> {
-    key(link.slot(), Table::Adopted, &[&link.0.to_be_bytes()[2..]])
 }

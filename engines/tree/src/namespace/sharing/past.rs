@@ -57,8 +57,7 @@ pub fn trail(state: &dyn Read, start: InodeId, hint: NamespaceId) -> Result<Vec<
         } else {
             let root = load(state, &of_root(inode))?.unwrap_or_else(|| RootRow::of(hint));
             let Some(row) = live(root.namespace)?.filter(|row| row.root == inode) else { break };
-            let trashed =
-                load::<TrashedRow>(state, &of_trashed(root.namespace))?.filter(|it| !it.is_of_drive());
+            let trashed: Option<TrashedRow> = load(state, &of_trashed(root.namespace))?;
             let is_closed = root.is_closed || trashed.as_ref().is_some_and(|it| it.is_purged && it.is_closed);
             stops.push(Stop::Root(root.namespace, row, is_closed));
             if is_closed {

@@ -11,29 +11,26 @@ use types::{InodeId, Login, Millis, NamespaceId, Principal, Result};
 use super::key::of_tie;
 use super::past::{Stop, trail};
 use super::row::{Source, TieRow};
-use super::teams::{row_around, team_around};
+use super::teams::team_around;
 use crate::failure::Halt;
 use crate::limits::ARRIVAL_HOP_COUNT_MAX;
 use crate::namespace::key::of_namespace;
 use crate::namespace::people::key::of_access;
 use crate::namespace::people::row::AccessRow;
 use crate::namespace::row::NamespaceRow;
-use crate::namespace::transit::row::{FormerRow, of_former};
 use crate::row::load;
 
 /// What somebody is to have been able to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReachPurpose {
+pub enum ReachPurpose<'a> {
     /// Use it in any role.
     Presence,
     /// Follow changes.
     Journal,
-    /// Read old versions and the trash.
-    History,
+    /// Read old versions and the trash. For a version, it holds the author.
+    History(&'a str),
     /// Manage access. Moves before this time do not count.
     Management(Millis),
-    /// Have a view link: like `Management`, and a team can allow it to its editors.
-    Linking(Millis),
 }
 
 /// Judges one person's access in one state.
@@ -69,19 +66,17 @@ impl<'a> ReachJudge<'a> {
     }
 
     /// Since when they have reached an entry that was looked for in a namespace; `None` if they do not.
-    pub fn since(&self, inode: InodeId, hint: NamespaceId, purpose: ReachPurpose) -> Result<Option<Millis>> {
-        let since = self.climb((inode, hint), purpose, ARRIVAL_HOP_COUNT_MAX).map_err(Halt::into_error)?;
-        let Some(time) = since.filter(|time| purpose == ReachPurpose::History && *time > Millis(0)) else {
-            return Ok(since);
-        };
-        // Its mover keeps the past that they brought, also if that is older than their access here.
-        let former = load::<FormerRow>(self.state, &of_former(inode)).map_err(Halt::into_error)?;
-        let has_brought = former.is_some_and(|it| it.is_veiled && self.who.is(&it.by) && time <= it.time);
-        Ok(Some(if has_brought { Millis(0) } else { time }))
+    pub fn since(
+        &self,
+        inode: InodeId,
+        hint: NamespaceId,
+        purpose: ReachPurpose<'_>,
+    ) -> Result<Option<Millis>> {
+        self.climb((inode, hint), purpose, ARRIVAL_HOP_COUNT_MAX).map_err(Halt::into_error)
     }
 
     /// The same for a namespace's root.
-    pub fn since_in(&self, id: NamespaceId, purpose: ReachPurpose) -> Result<Option<Millis>> {
+    pub fn since_in(&self, id: NamespaceId, purpose: ReachPurpose<'_>) -> Result<Option<Millis>> {
         let row = load::<NamespaceRow>(self.state, &of_namespace(id)).map_err(Halt::into_error)?;
         row.map_or(Ok(None), |row| self.since(row.root, id, purpose))
     }
@@ -144,21 +139,18 @@ impl<'a> ReachJudge<'a> {
     fn climb(
         &self,
         (inode, hint): (InodeId, NamespaceId),
-        mut purpose: ReachPurpose,
+        mut purpose: ReachPurpose<'_>,
         hops: usize,
     ) -> Result<Option<Millis>, Halt> {
         let (mut arrivals, mut earliest, mut is_lost) = (Vec::new(), None::<Millis>, false);
-        let is_history = purpose == ReachPurpose::History;
-        let made = match purpose {
-            ReachPurpose::Management(made) | ReachPurpose::Linking(made) => Some(made),
-            _ => None,
-        };
+        let author = if let ReachPurpose::History(author) = purpose { author } else { "" };
         for stop in trail(self.state, inode, hint)? {
             match stop {
                 Stop::Lost => is_lost = true,
-                Stop::Arrived(Source::Mover(mover), _) if !is_history || self.who.is(&mover) => {}
-                Stop::Arrived(_, time) if made.is_some_and(|made| time < made) => {}
-                Stop::Arrived(Source::Trash(_), _) if made.is_some() => {}
+                Stop::Arrived(Source::Mover(mover), _) if mover != author || self.who.is(&mover) => {}
+                Stop::Arrived(_, time) if matches!(purpose, ReachPurpose::Management(from) if time < from) => {
+                }
+                Stop::Arrived(Source::Trash(_), _) if matches!(purpose, ReachPurpose::Management(_)) => {}
                 Stop::Arrived(source, time) => arrivals.push((source, time)),
                 Stop::Root(_, row, _) if self.who.is(&row.owner) => {
                     arrivals.retain(|(source, _)| matches!(source, Source::Mover(_)));
@@ -167,7 +159,7 @@ impl<'a> ReachJudge<'a> {
                 }
                 Stop::Root(id, ..) => {
                     // It may have been in a closed folder, so only those who were there then may read it.
-                    if is_lost && purpose == ReachPurpose::History {
+                    if is_lost && matches!(purpose, ReachPurpose::History(_)) {
                         purpose = ReachPurpose::Journal;
                     }
                     for held in self.held(id)? {
@@ -192,25 +184,18 @@ impl<'a> ReachJudge<'a> {
         &self,
         id: NamespaceId,
         held: &Held<'_>,
-        purpose: ReachPurpose,
+        purpose: ReachPurpose<'_>,
     ) -> Result<Option<(Millis, Option<Millis>)>, Halt> {
         let (role, opened) = (held.row.role, held.row.history.and_then(|history| history.opened));
         let since = match purpose {
             ReachPurpose::Presence => held.began(),
-            ReachPurpose::Management(_) | ReachPurpose::Linking(_) if role >= AccessRole::Manager => {
-                held.row.since.max(held.joined)
-            }
-            ReachPurpose::Linking(_) if role == AccessRole::Editor => {
-                let allowed = row_around(self.state, id)?.and_then(|(_, team)| team.editor_links);
-                let Some(allowed) = allowed else { return Ok(None) };
-                held.row.since.max(held.joined).max(allowed)
-            }
-            ReachPurpose::Management(_) | ReachPurpose::Linking(_) => return Ok(None),
+            ReachPurpose::Management(_) if role >= AccessRole::Manager => held.row.since.max(held.joined),
+            ReachPurpose::Management(_) => return Ok(None),
             _ if role == AccessRole::Uploader => return Ok(None),
             _ if opened.is_some() || Mutant::HistoryFromZero.is_planted() => {
                 return Ok(Some((Millis(0), opened)));
             }
-            ReachPurpose::History if role >= AccessRole::Editor && !self.who.is_guest => {
+            ReachPurpose::History(_) if role >= AccessRole::Editor && !self.who.is_guest => {
                 match team_around(self.state, id)? {
                     Some((team, founded)) if self.role_in(team)? >= Some(AccessRole::Editor) => {
                         founded.min(held.began())
@@ -218,13 +203,18 @@ impl<'a> ReachJudge<'a> {
                     _ => held.began(),
                 }
             }
-            ReachPurpose::History | ReachPurpose::Journal => held.began(),
+            ReachPurpose::History(_) | ReachPurpose::Journal => held.began(),
         };
         Ok(Some((since, None)))
     }
 
     /// Since when they have reached the place that an entry came from.
-    fn before(&self, source: &Source, purpose: ReachPurpose, hops: usize) -> Result<Option<Millis>, Halt> {
+    fn before(
+        &self,
+        source: &Source,
+        purpose: ReachPurpose<'_>,
+        hops: usize,
+    ) -> Result<Option<Millis>, Halt> {
         let (Source::Folder(id), Some(hops)) = (source, hops.checked_sub(1)) else { return Ok(None) };
         let row = load::<NamespaceRow>(self.state, &of_namespace(*id))?;
         row.map_or(Ok(None), |row| self.climb((row.root, *id), purpose, hops))

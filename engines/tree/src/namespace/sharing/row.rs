@@ -1,11 +1,10 @@
 //! Rows of shared folders. Format: `docs/internals/formats/metadata-rows.md`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use kv::Read;
-use proto::teams::TeamState;
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, FeatureLevel, InodeId, Login, Millis, NamespaceId, Path, Result, Seq};
+use types::{FeatureLevel, InodeId, Millis, NamespaceId, Path, Result, Seq};
 
 use super::key::of_root;
 use crate::failure::Halt;
@@ -57,46 +56,6 @@ pub struct TrashedRow {
     pub is_purged: bool,
 }
 
-impl TrashedRow {
-    /// For the volumes of a drive that has followed its seat to the trash. No namespace here has an entry for them, so
-    /// the drive holds itself, and only its owner gets in.
-    pub fn of_drive(drive: NamespaceId, seat: InodeId) -> Self {
-        Self {
-            holder: drive,
-            removed: Seq(0),
-            mount: seat,
-            path: Path::root(),
-            is_closed: true,
-            is_purged: false,
-        }
-    }
-
-    /// Whether it is such a row.
-    pub fn is_of_drive(&self) -> bool {
-        self.removed == Seq(0)
-    }
-}
-
-/// What changes of owner have left on a namespace.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HeritageRow {
-    /// The people from whom it was handed over. Their holds and exports cover it.
-    pub leavers: BTreeSet<Login>,
-    /// For a home, those of its person that were handed over, oldest first.
-    pub earlier_homes: Vec<NamespaceId>,
-    /// For the top of a drive, the mount that it follows to the trash and back.
-    pub seat: Option<InodeId>,
-}
-
-/// Marks a mount that a drive follows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeatRow {
-    /// The top that the mount leads to.
-    pub drive: NamespaceId,
-    /// The drive last learnt that the mount is in a tree.
-    pub is_live: bool,
-}
-
 /// The ids of the copies that moves to other owners have made of an item, oldest first. Only a root has several.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ForwardRow(pub Vec<InodeId>);
@@ -112,7 +71,7 @@ pub enum Source {
     Private,
     /// In another namespace of its owner.
     Folder(NamespaceId),
-    /// With another owner, from where this identity has brought what they read of its past.
+    /// With another owner, from where this identity has copied its versions.
     Mover(String),
     /// In the trash since this time. Its past is that of those who had access before.
     Trash(Millis),
@@ -162,28 +121,17 @@ pub struct TeamRow {
     pub owner: String,
     /// Its editors count as members since then.
     pub founded: Millis,
-    /// How it stands.
-    pub state: TeamState,
-    /// Since when its editors may have view links.
-    pub editor_links: Option<Millis>,
 }
 
 /// The folder of the team with whose membership a grant or a file's share ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TieRow(pub NamespaceId);
 
-/// The link that an adopted link's address leads to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AdoptedRow(pub DeviceId);
-
 rows! {
-    "adopted links" = AdoptedRow;
     "entries' pasts" = PastRow;
     "slots' clocks" = ClockRow;
     "teams" = TeamRow;
     "ties" = TieRow;
-    "heritages" = HeritageRow;
-    "seats" = SeatRow;
     "forwarding addresses" = ForwardRow;
     "roots" = RootRow;
     "shared folders in the trash" = TrashedRow;
@@ -197,10 +145,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         Table::Past => canonical::<PastRow>,
         Table::Clock => canonical::<ClockRow>,
         Table::Team => canonical::<TeamRow>,
-        Table::Adopted => canonical::<AdoptedRow>,
         Table::Tie => canonical::<TieRow>,
-        Table::Heritage => canonical::<HeritageRow>,
-        Table::Seat => canonical::<SeatRow>,
         Table::Root => canonical::<RootRow>,
         Table::Trashed => canonical::<TrashedRow>,
         Table::Withdrawn => canonical::<WithdrawnRow>,

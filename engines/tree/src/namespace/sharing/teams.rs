@@ -2,7 +2,6 @@
 
 use kv::{Order, Read};
 use proto::sharing::{FoundTeam, NameFolder};
-use proto::teams::TeamState;
 use types::limits::MOUNT_DEPTH_MAX;
 use types::{InodeId, Login, Millis, NamespaceId, Principal, Result};
 
@@ -21,27 +20,8 @@ pub fn team_of(state: &dyn Read, id: NamespaceId) -> Result<Option<NamespaceId>>
     Ok(team_around(state, id).map_err(Halt::into_error)?.map(|(team, _)| team))
 }
 
-/// The top of the drive that a namespace is part of. A team's is its folder, wherever that lies.
-pub fn drive_top(state: &dyn Read, id: NamespaceId) -> Result<NamespaceId> {
-    if let Some(team) = team_of(state, id)? {
-        return Ok(team);
-    }
-    let row = load::<NamespaceRow>(state, &of_namespace(id)).map_err(Halt::into_error)?;
-    let around = row.map(|row| enclosing(state, row.root)).transpose().map_err(Halt::into_error)?;
-    Ok(around.unwrap_or_default().last().map_or(id, |(top, _)| *top))
-}
-
 /// Like [`team_of`], with the time of the founding.
 pub fn team_around(state: &dyn Read, id: NamespaceId) -> Result<Option<(NamespaceId, Millis)>, Halt> {
-    Ok(row_around(state, id)?.map(|(team, row)| (team, row.founded)))
-}
-
-/// Like [`team_of`], with how the team stands.
-pub fn find_team(state: &dyn Read, id: NamespaceId) -> Result<Option<(NamespaceId, TeamRow)>> {
-    row_around(state, id).map_err(Halt::into_error)
-}
-
-pub fn row_around(state: &dyn Read, id: NamespaceId) -> Result<Option<(NamespaceId, TeamRow)>, Halt> {
     let (mut next, mut owner) = (Some(id), None);
     for _ in 0..MOUNT_DEPTH_MAX {
         let Some(id) = next else { break };
@@ -49,20 +29,12 @@ pub fn row_around(state: &dyn Read, id: NamespaceId) -> Result<Option<(Namespace
         let owner = &*owner.get_or_insert(row.owner);
         for id in [id].into_iter().chain(enclosing(state, row.root)?.into_iter().map(|(id, _)| id)) {
             if let Some(team) = load::<TeamRow>(state, &of_team(id))?.filter(|team| team.owner == *owner) {
-                return Ok(Some((id, team)));
+                return Ok(Some((id, team.founded)));
             }
         }
         next = load::<TrashedRow>(state, &of_trashed(id))?.map(|row| row.holder);
     }
     Ok(None)
-}
-
-/// When a namespace was deleted as a team's folder, if it is that.
-pub fn deleted_since(state: &dyn Read, id: NamespaceId) -> Result<Option<Millis>, Halt> {
-    Ok(match load::<TeamRow>(state, &of_team(id))? {
-        Some(TeamRow { state: TeamState::Deleted(since), .. }) => Some(since),
-        _ => None,
-    })
 }
 
 /// The people whose grant on a shared folder, or share of a file, ends with a membership.
@@ -78,10 +50,8 @@ pub fn tied_to(state: &dyn Read, item: InodeId) -> Result<Vec<Login>> {
 
 pub fn found(draft: &mut Draft<'_>, FoundTeam { folder, team, founded }: FoundTeam) -> Result<(), Halt> {
     let owner = Principal::User(team).to_string();
-    if load::<NamespaceRow>(draft, &of_namespace(folder))?.is_some_and(|row| row.owner == owner)
-        && load::<TeamRow>(draft, &of_team(folder))?.is_none_or(|row| row.owner != owner)
-    {
-        draft.put(of_team(folder), &TeamRow { owner, founded, state: TeamState::Active, editor_links: None });
+    if load::<NamespaceRow>(draft, &of_namespace(folder))?.is_some_and(|row| row.owner == owner) {
+        draft.put(of_team(folder), &TeamRow { owner, founded });
     }
     Ok(())
 }

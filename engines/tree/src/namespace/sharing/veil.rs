@@ -63,7 +63,7 @@ impl<R: Read> Veil<R> {
             Some(Table::Conflict) => {
                 let holder = key::file_of(key).ok_or_else(bad_key::<ConflictRow>)?;
                 let since =
-                    self.reach().since(holder, self.hint, ReachPurpose::History).map_err(Halt::new)?;
+                    self.reach().since(holder, self.hint, ReachPurpose::History("")).map_err(Halt::new)?;
                 Ok(is_later(decode::<ConflictRow>(value)?.created, since))
             }
             Some(Table::Trash) => self.shows_removed(id()?, &decode(value)?),
@@ -88,7 +88,8 @@ impl<R: Read> Veil<R> {
         let row: VersionRow = decode(value)?;
         // Retention may have removed the version that replaced it.
         let current = if next.base == Some(id) { next.committed } else { row.committed };
-        let since = self.reach().since(file, self.hint, ReachPurpose::History).map_err(Halt::new)?;
+        let since =
+            self.reach().since(file, self.hint, ReachPurpose::History(&row.author)).map_err(Halt::new)?;
         Ok(is_later(current, since))
     }
 
@@ -104,7 +105,7 @@ impl<R: Read> Veil<R> {
         let mut dirs = self.dirs.lock().expect("lock poisoned");
         let since = match dirs.get(&dir) {
             Some(since) => *since,
-            None => self.reach().since(dir, id, ReachPurpose::History).map_err(Halt::new)?,
+            None => self.reach().since(dir, id, ReachPurpose::History("")).map_err(Halt::new)?,
         };
         dirs.insert(dir, since);
         Ok(is_later(last_seen(&self.state, row)?, since))

@@ -82,18 +82,3 @@ fn the_trash_of_a_moved_folder_returns_to_where_that_is_now() {
     assert!(back.is_err_and(|e| e.message().contains("others could read it")));
     assert!(restores(&mut bench, (a, file), b));
 }
-
-#[test]
-fn an_import_finds_what_lies_in_a_team_folder_until_it_is_deleted() {
-    let (mut bench, [a, b, _], _) = folders();
-    let inner = bench.within(b, mkdir("/inner")).unwrap().inode;
-    let find = |bench: &Bench| {
-        find_in_team(&bench.kv, inner).unwrap().map(|(team, here)| (team, here.namespace, here.path))
-    };
-    assert_eq!(find(&bench), None, "it is a person's");
-    let team = FoundTeam { folder: a, team: Login::parse("ann").unwrap(), founded: Millis(1) };
-    change(&mut bench, PeopleChange::Sharing(SharingChange::FoundTeam(team)));
-    assert_eq!(find(&bench), Some((a, b, p("/inner"))));
-    bench.within(a, rm("/b", true)).unwrap();
-    assert_eq!(find(&bench), None);
-}

@@ -25,8 +25,7 @@ pub fn can_move(state: &dyn Read, source: NamespaceId, target: NamespaceId) -> R
 }
 
 fn check(state: &dyn Read, source: NamespaceId, target: NamespaceId) -> Result<(), Failure> {
-    let apart =
-        || refuse(Error::conflict("a move between these folders cannot be part of a batch: send it alone"));
+    let apart = || refuse(Error::conflict("these folders are kept apart: move it again, which copies it"));
     if source == target || source.slot() != target.slot() {
         return apart();
     }

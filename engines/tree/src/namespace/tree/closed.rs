@@ -2,9 +2,9 @@
 
 use env::mutant::Mutant;
 use proto::command::LEVEL_NEWEST;
-use proto::namespace::{Attributes, DirRef, Done, Kind, Op};
+use proto::namespace::{Attributes, DirRef, Done, Expect, Kind, Op};
 use proto::shares::CloseFolder;
-use types::{Error, NamespaceId, Path, Principal, Result};
+use types::{Error, NamespaceId, Path, Principal, Result, Seq};
 
 use super::Tree;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -17,7 +17,7 @@ use crate::namespace::row::{DirentRow, RemovedRow};
 use crate::namespace::sharing::control::check_control;
 use crate::namespace::sharing::nesting::{enclosing, is_below, mounts_below, nested_at, origins};
 use crate::namespace::sharing::reach::ReachJudge;
-use crate::namespace::sharing::row::RootRow;
+use crate::namespace::sharing::row::{RootRow, Source};
 use crate::namespace::sharing::veil::Veil;
 use crate::namespace::sharing::{self, past, teams};
 use crate::row::{Row, load};
@@ -168,5 +168,14 @@ impl Tree<'_, '_> {
             *value = private;
         }
         Ok(())
+    }
+
+    /// Keeps the versions that the author has just brought along with an entry from those who read here.
+    pub(super) fn arrive(&mut self, path: &Path) -> Result<Done, Failure> {
+        let (_, row) = self.expect_entry(path, Expect::Any)?;
+        let is_own = self.author == self.row.owner;
+        let source = if is_own { Source::Private } else { Source::Mover(self.author.to_owned()) };
+        past::arrive(self.state, row.inode, source)?;
+        Ok(self.done(&row, Seq(0)))
     }
 }

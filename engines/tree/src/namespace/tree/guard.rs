@@ -35,7 +35,6 @@ impl Tree<'_, '_> {
         terms: LockTerms,
         time_ms: u64,
     ) -> Result<(), Failure> {
-        self.check_not_moving(path, row.inode)?;
         if terms.owner.len() > LOCK_OWNER_SIZE_MAX {
             return refuse(Error::invalid(format!(
                 "a lock's owner must be at most {LOCK_OWNER_SIZE_MAX} bytes"
@@ -125,7 +124,6 @@ impl Tree<'_, '_> {
 
     /// Refuses a change to a file, or to a directory's list of entries, that a lock forbids.
     pub(super) fn check_unlocked(&self, path: &Path, inode: InodeId) -> Result<(), Failure> {
-        self.check_not_moving(path, inode)?;
         if !self.has_locks {
             return Ok(());
         }
@@ -143,7 +141,6 @@ impl Tree<'_, '_> {
         row: &DirentRow,
     ) -> Result<(), Failure> {
         self.check_not_closed(path, row)?;
-        self.check_none_moving(path, row)?;
         self.check_unlocked(path, dir)?;
         for inode in self.locked_within(row)? {
             let all = locks::on(self.state, inode, self.time)?;

@@ -52,10 +52,7 @@ impl Tree<'_, '_> {
         let name = at.name.as_str().to_owned();
         let inode = InodeRow { parent: trash_of(row.inode), name, kind: row.kind, below };
         self.state.put(key::of_inode(row.inode), &inode);
-        // Those of an entry that has moved wait at its new place.
-        if !self.moving.contains(&row.inode) {
-            conflicts::leave(self.state, row, at)?;
-        }
+        conflicts::leave(self.state, row, at)?;
         if row.kind == Kind::File {
             // A program may delete a file in order to save it, so its user's lock returns with it.
             self.move_locks(row, Vec::new())?;

@@ -34,10 +34,10 @@ pub struct Claim {
     pub restorer: Option<Who>,
     /// The write that it has acknowledged.
     pub stores: Option<u64>,
+    /// What it moves to another owner.
+    pub carries: Option<InodeId>,
     /// These readers lose a place and, if true, all that is open below it.
     pub ends: Option<(Readers, InodeId, bool)>,
-    /// An owner gives a folder away, and so loses all that is in it.
-    pub gives: Option<(Who, InodeId)>,
 }
 
 #[derive(Debug, Default)]
@@ -46,6 +46,8 @@ pub struct Judge {
     ever: BTreeMap<Who, Writes>,
     /// What each file has held, and what each folder has had open below it.
     held: BTreeMap<InodeId, Writes>,
+    /// A move between owners commits each old version anew, so the target's journal tells of them.
+    carried: Writes,
     group_has_past: bool,
     /// Who has had something in a team without being its member. That does not end with a later membership.
     outsiders: BTreeSet<(Who, Who)>,
@@ -79,6 +81,8 @@ impl Judge {
         let shared = claim.shares.map(|place| after.content(place)).unwrap_or_default();
         let given = &claim.writes | &shared;
         let pasts = Vec::from_iter(claim.past.iter().map(|past| (*past, self.past(*past, before))));
+        let carried = claim.carries.map(|place| self.past(Past::All(place), before));
+        self.carried.extend(carried.unwrap_or_default());
         self.group_has_past |= !pasts.is_empty() && claim.to.contains(WITNESS);
         let known = claim.restorer.and_then(|who| self.ever.get(who).cloned()).unwrap_or_default();
         for (&who, sight) in &after.sights {
@@ -128,7 +132,8 @@ impl Judge {
     fn check_past(&self, scene: &Scene) -> Judged {
         for (&who, sight) in &scene.sights {
             for &(way, write, place) in sight.seen.iter().filter(|seen| seen.0 != Way::File) {
-                let is_known = self.ever[who].contains(&write);
+                let is_known =
+                    self.ever[who].contains(&write) || (way == Way::Journal && self.carried.contains(&write));
                 let is_shut = scene
                     .chain(place)
                     .find(|at| scene.live.contains(at))
@@ -168,12 +173,6 @@ impl Judge {
 }
 
 fn check_end(claim: &Claim, scene: &Scene) -> Judged {
-    if let Some((who, top)) = claim.gives
-        && let Some(kept) =
-            scene.sights[who].opens.iter().find(|at| scene.chain(**at).any(|above| above == top))
-    {
-        return Err(Violation("end", format!("{who} has given {} away, and opens it", scene.path(*kept))));
-    }
     let Some((readers, top, is_deep)) = &claim.ends else { return Ok(()) };
     for &who in readers {
         let inherits = scene.open_chain(*top).nth(1).is_some_and(|above| scene.opens(who, above));

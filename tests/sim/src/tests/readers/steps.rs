@@ -1,7 +1,7 @@
 //! What people do, and how the next step is drawn.
 //!
-//! Not taken: a hand-over and erasure. Only scripts give a folder away, since
-//! every path here begins with its owner.
+//! Not taken, because they belong to drives with one owner and to the job that moves between them: a move between owners
+//! that is interrupted, a hand-over, the gift of a folder, and erasure.
 
 use env::Random;
 use proto::shares::AccessRole;
@@ -32,13 +32,9 @@ pub enum Act {
     Open,
     Unshare(Option<Who>),
     Revoke(Who),
-    /// A folder, to a new owner.
-    Give(Who),
     JoinGroup,
     LeaveGroup,
     Move(String),
-    /// The mover and the node die after this many milliseconds.
-    KillMove(String, u64),
     Duplicate(String),
     Delete,
     /// By path.
@@ -112,7 +108,6 @@ pub fn draw(random: &Random, scene: &Scene, last: Option<&Step>, faults: Faults)
             let act = if scene.group.contains(who) { Act::LeaveGroup } else { Act::JoinGroup };
             return Step(who, act, here.to_string());
         }
-        70..73 if faults != Faults::None => (Act::KillMove(target(), random.below(40)), here.clone()),
         65..73 => (Act::Move(target()), here.clone()),
         73..77 => (Act::Duplicate(target()), here.clone()),
         77..83 => (Act::Delete, here.clone()),

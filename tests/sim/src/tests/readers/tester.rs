@@ -84,7 +84,7 @@ impl Tester {
         self.times.push(self.env.clock.wall());
         time::sleep(PAUSE).await;
         let (before, path) = (self.cast.scene.clone(), Path::parse(path)?);
-        let target = if let Act::Move(target) | Act::KillMove(target, _) | Act::Duplicate(target) = act {
+        let target = if let Act::Move(target) | Act::Duplicate(target) = act {
             Path::parse(target)?
         } else {
             path.clone()
@@ -155,16 +155,6 @@ impl Tester {
             Act::Write | Act::Conflict | Act::Resolve(_) => Box::pin(self.write(actor, act, path)).await,
             Act::GoOffline | Act::GoOnline(_) => Box::pin(self.replicate(actor, act, path)).await,
             Act::Move(_) | Act::Duplicate(_) => Box::pin(self.bring(actor, act, path, target)).await,
-            Act::KillMove(_, ms) => {
-                let moving = Box::pin(self.bring(actor, act, path, target));
-                if let Ok(ended) = time::timeout(Duration::from_millis(*ms), moving).await {
-                    return ended;
-                }
-                self.restart().await;
-                let (drive, inner) = self.drive(actor, target);
-                Box::pin(drive.stat(&inner)).await?.ok_or_else(unsuited)?;
-                self.brought(path, target)
-            }
             Act::Delete | Act::Restore | Act::RestoreRow(_) | Act::Rewind(_) => {
                 Box::pin(self.undo(actor, act, path)).await
             }
@@ -172,7 +162,6 @@ impl Tester {
                 let inode = self.cast.scene.paths.get(path).copied().ok_or_else(unsuited)?;
                 Box::pin(self.share(actor, act, inode)).await
             }
-            Act::Give(heir) => Box::pin(self.give(actor, heir, path)).await,
             Act::JoinGroup => {
                 self.cast.set_member(actor, true).await?;
                 let writes = self.cast.scene.sights[WITNESS].current();
@@ -180,7 +169,9 @@ impl Tester {
             }
             Act::LeaveGroup => self.cast.set_member(actor, false).await.map(|()| Claim::default()),
             Act::Crash => {
-                self.restart().await;
+                self.world.crash(FOUNDER.id);
+                Box::pin(self.world.start(FOUNDER.id)).await.expect("a node starts after a power loss");
+                time::sleep(START).await;
                 Ok(Claim::default())
             }
             Act::Jump(ms) => {
@@ -189,12 +180,6 @@ impl Tester {
                 Ok(Claim::default())
             }
         }
-    }
-
-    async fn restart(&mut self) {
-        self.world.crash(FOUNDER.id);
-        Box::pin(self.world.start(FOUNDER.id)).await.expect("a node starts after a power loss");
-        time::sleep(START).await;
     }
 
     /// The outermost folder through which somebody gets to a path, and the path there.
@@ -281,7 +266,7 @@ impl Tester {
         let scene = &self.cast.scene;
         let ((from, source), (to, inner)) = (self.drive(actor, path), self.drive(actor, target));
         let place = scene.paths.get(path).copied().filter(|_| !source.is_root()).ok_or_else(unsuited)?;
-        let is_move = !matches!(act, Act::Duplicate(_));
+        let (folder, is_move) = (scene.nearest(target), matches!(act, Act::Move(_)));
         if is_move || scene.places[&place].is_file {
             let op = match is_move {
                 true => Op::Rename { source, expect: Expect::Any, target: inner, replace: Expect::Absent },
@@ -293,14 +278,9 @@ impl Tester {
             let source = from.entry(&source).await?;
             Box::pin(from.copy_folder(source, &to, &inner)).await?;
         }
-        self.brought(path, target)
-    }
-
-    fn brought(&self, path: &Path, target: &Path) -> Result<Claim> {
-        let scene = &self.cast.scene;
-        let place = scene.paths.get(path).copied().ok_or_else(unsuited)?;
         let writes = if scene.closed.contains(&place) { Writes::new() } else { scene.content(place) };
-        Ok(Claim { to: scene.readers(scene.nearest(target)), writes, ..Claim::default() })
+        let carries = (is_move && scene.top(place) != scene.top(folder)).then_some(place);
+        Ok(Claim { to: scene.readers(folder), writes, carries, ..Claim::default() })
     }
 
     async fn undo(&self, actor: Who, act: &Act, path: &Path) -> Result<Claim> {
@@ -384,23 +364,6 @@ impl Tester {
             }
         }
         Ok(claim)
-    }
-
-    /// The new owner gets all that is in a folder, closed or not, with its past. The former one keeps nothing.
-    async fn give(&self, actor: Who, heir: Who, path: &Path) -> Result<Claim> {
-        let scene = &self.cast.scene;
-        let inode = scene.paths.get(path).copied().ok_or_else(unsuited)?;
-        let folder = self.folder(actor, inode).await?;
-        self.cast.readers[actor].cluster.set_owner(folder, principal(heir).to_string()).await?;
-        let closed = scene.closed.iter().copied().filter(|at| scene.chain(*at).any(|above| above == inode));
-        let tops = Vec::from_iter(closed.chain([inode]));
-        Ok(Claim {
-            to: Readers::from([heir]),
-            writes: tops.iter().flat_map(|top| scene.content(*top)).collect(),
-            past: tops.into_iter().map(Past::All).collect(),
-            gives: Some((actor, inode)),
-            ..Claim::default()
-        })
     }
 
     /// A file is shared with one person as a link that only they open.

@@ -71,9 +71,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
             />
             <Tick
               label={t('The list is complete')}
-              note={t(
-                'Whoever came from an earlier list and is missing from this one is disabled. Whoever has groups here leaves all others.',
-              )}
+              note={t('Whoever came from an earlier list and is missing from this one is disabled.')}
               isTicked={complete}
               onChange={setComplete}
             />

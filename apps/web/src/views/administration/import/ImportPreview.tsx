@@ -18,13 +18,11 @@ interface Props {
 
 /** What an import would do. */
 export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBack }: Props) {
-  const { created, changed, disabled, problems, warnings, values, memberships } = plan;
+  const { created, changed, disabled, problems, warnings, values } = plan;
   const updates = new Map(values.filter(({ old }) => old).map((each) => [each.login, describe(each)]));
   const withValues = (login: string) => updates.get(login) ?? login;
   const count = ({ length }: readonly unknown[]) => ({ accounts: counted(length, 'account') });
-  const isIdle = created.length + changed.length + disabled.length + memberships.length === 0;
-  const moves = (joins: boolean) =>
-    memberships.filter((each) => each.joins === joins).map(({ login, group }) => `${login}: ${group}`);
+  const isIdle = created.length + changed.length + disabled.length === 0;
   return (
     <>
       {isIdle && <p>{t('This list changes nothing.')}</p>}
@@ -41,8 +39,6 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
         title={t('To disable and sign out: {accounts}', count(disabled))}
         names={disabled.map(withValues)}
       />
-      <NameList title={t('To add to groups:')} names={moves(true)} />
-      <NameList title={t('To take out of groups:')} names={moves(false)} />
       <NameList title={t('These will be left out:')} names={problems} />
       <NameList title={t('Check these first:')} names={warnings} />
       {isBusy && <p role="status">{t('Importing… Keep this page open.')}</p>}
@@ -52,7 +48,7 @@ export function ImportPreview({ plan, isWelcoming, isBusy, error, onApply, onBac
           {t('Back')}
         </Button>
         <Button
-          variant={disabled.length + moves(false).length > 0 ? 'danger' : 'main'}
+          variant={disabled.length > 0 ? 'danger' : 'main'}
           disabled={isBusy || isIdle}
           onClick={onApply}
         >

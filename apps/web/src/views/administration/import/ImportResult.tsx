@@ -19,7 +19,7 @@ interface Props {
 
 /** What an import has done, with the first passwords of those who got no email. */
 export function ImportResult({
-  result: { created, changed, disabled, problems, memberships },
+  result: { created, changed, disabled, problems },
   isWelcoming,
   onClose,
 }: Props) {
@@ -45,7 +45,6 @@ export function ImportResult({
   return (
     <Dialog title={t('Import finished')} onClose={() => act(close)} isWide>
       <p>{t('Created: {created}. Updated: {changed}. Disabled: {disabled}.', counts)}</p>
-      {memberships.length > 0 && <p>{t('Memberships changed: {count}.', { count: memberships.length })}</p>}
       {isWelcoming && created.length > 0 && (
         <p>{t('Welcome emails sent: {count}.', { count: created.length - rows.length })}</p>
       )}

@@ -9,7 +9,7 @@ import './import.css';
 /** A chosen file, or pasted text. */
 export type List = File | string;
 
-const EXAMPLE = 'login,name,email,groups\nann,Ann Lee,ann@example.org,Sales; Design';
+const EXAMPLE = 'login,name,email,quota\nann,Ann Lee,ann@example.org,50GB';
 
 export function ListField({ list, onChange }: { list: List; onChange: (list: List) => void }) {
   const id = useId();
@@ -43,7 +43,7 @@ export function ListField({ list, onChange }: { list: List; onChange: (list: Lis
         data-first
       />
       <p id={`${id}-note`} className="field-note">
-        {t('The first line names the columns: login, and any of name, email, groups, quota and state.')}
+        {t('The first line names the columns: login, and any of name, email, quota and state.')}
       </p>
       <Button onClick={() => chooser.current?.click()}>
         <FileSpreadsheet aria-hidden />

@@ -77,8 +77,6 @@ export function OwnersPage({ kind }: { kind: keyof typeof KINDS }) {
 }
 
 function Card({ account }: { account: PersonLine }) {
-  const { state, team } = account;
-  const isPlain = team ? team.state === 'active' && team.has_manager : state === 'active';
   return (
     <li>
       <ViewLink to={viewOfAccounts(account.kind, account.login)}>
@@ -89,7 +87,7 @@ function Card({ account }: { account: PersonLine }) {
           </strong>
           <span className="soft">{describeStorage(account)}</span>
         </span>
-        {!isPlain && <AccountState account={account} />}
+        {account.state !== 'active' && <AccountState account={account} />}
         <ChevronRight aria-hidden />
       </ViewLink>
     </li>

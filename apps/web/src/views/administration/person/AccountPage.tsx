@@ -29,8 +29,7 @@ export function AccountPage({ login }: { login: string }) {
   );
 }
 
-function Account(details: PersonDetails) {
-  const { person, devices, groups, owned, reached, handed_over, shared_files, links, holds } = details;
+function Account({ person, devices, groups, owned, reached, shared_files, links, holds }: PersonDetails) {
   const [dialog, openDialog] = useState<AccountDialogRequest>();
   const actions = useAccountActions(openDialog)([person]);
   useTitle(nameOfAccount(person));
@@ -48,7 +47,7 @@ function Account(details: PersonDetails) {
         <>
           <Credentials account={person} devices={devices} />
           <Memberships groups={groups} />
-          <Belongings account={person} owned={owned} reached={reached} left={handed_over} />
+          <Belongings account={person} owned={owned} reached={reached} />
           {shared_files.length > 0 && (
             <Section title={t('Single files')} note={t('Others have shared them with this person alone.')}>
               <LinkRows links={shared_files} />

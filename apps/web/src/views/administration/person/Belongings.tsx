@@ -13,13 +13,11 @@ interface Props {
   account: PersonLine;
   owned: readonly Belonging[];
   reached: readonly Belonging[];
-  /** What successors have got. */
-  left: readonly Belonging[];
 }
 
 /** The shared folders and buckets that an account owns, and those of others that it can open. */
-export function Belongings({ account, owned, reached, left }: Props) {
-  const nameOf = useNames([...reached, ...left].map(({ owner }) => owner));
+export function Belongings({ account, owned, reached }: Props) {
+  const nameOf = useNames(reached.map(({ owner }) => owner));
   const [given, give] = useState<Belonging>();
   return (
     <>
@@ -34,11 +32,6 @@ export function Belongings({ account, owned, reached, left }: Props) {
               )
             }
           </Rows>
-        </Section>
-      )}
-      {left.length > 0 && (
-        <Section title={t('Handed over')} note={t('Holds and exports of this person still cover these.')}>
-          <Rows items={left} noteOf={({ owner }) => t('Owner: {who}', { who: nameOf(owner) })} />
         </Section>
       )}
       <Section title={t('Can reach')} note={t('What others have shared, directly or through a group.')}>

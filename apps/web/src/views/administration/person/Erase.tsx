@@ -13,6 +13,7 @@ import type { AccountDialogProps } from '../AccountDialog';
 import { describeAccounts } from '../accountText';
 import { viewOfAccounts } from '../accountViews';
 import { NameList } from '../NameList';
+import { useAccount } from '../useAccounts';
 import { useAction } from './useAction';
 
 /** Erases an account for good, once the server has said that it can and the user has typed its name. */
@@ -20,6 +21,7 @@ export function Erase({ account, onClose }: AccountDialogProps) {
   const { login, kind } = account;
   const [who, name] = [describeAccounts([account]), kind === 'team' ? account.name : account.user_name];
   const [typed, setTyped] = useState('');
+  const owned = useAccount(login).data?.owned ?? [];
   const preview = useQuery({
     queryKey: keys.erasure(login),
     queryFn: () => actOnAccount(login, { action: 'erase', apply: false }),
@@ -45,7 +47,10 @@ export function Erase({ account, onClose }: AccountDialogProps) {
       {preview.isPending && <Loading />}
       {preview.data && (
         <>
-          <NameList title={t('These go too, also for their members:')} names={preview.data.paths} />
+          <NameList
+            title={t('These go too, also for their members:')}
+            names={owned.map(({ name }) => name)}
+          />
           <NameList title={t('This cannot be erased now:')} names={preview.data.remaining} />
           <Field
             label={t('Type {name} to confirm', { name: quoted(name) })}

@@ -2,7 +2,6 @@ import { useState } from 'react';
 import type { PersonDetails } from '../../../api/schema';
 import { notify } from '../../../state/notices';
 import { formatSize, quoted } from '../../../text/text';
-import { Tick } from '../../../ui/Tick';
 import { counted, t } from '../../../words/words';
 import { ConfirmDialog } from '../../account/ConfirmDialog';
 import { RecipientField } from '../../sharing/RecipientField';
@@ -19,7 +18,6 @@ import { useAction } from './useAction';
 export function Leave({ account, onClose }: AccountDialogProps) {
   const details = useAccount(account.login);
   const [picking, setPicking] = useState(NOBODY);
-  const [keepsLinks, setKeepsLinks] = useState(false);
   const pick = ({ chosen, text }: Picking) => setPicking({ chosen: chosen.slice(-1), text });
   const [who, isActive, [heir]] = [describeAccounts([account]), account.state === 'active', picking.chosen];
   const finish = (text: string) => {
@@ -35,7 +33,7 @@ export function Leave({ account, onClose }: AccountDialogProps) {
   const isTyping = picking.text.trim() !== '';
   const submit = () => {
     if (isTyping) pick(takeList(picking));
-    else if (heir) handOver.mutate({ action: 'hand_over', to: heir.who, keep_links: keepsLinks });
+    else if (heir) handOver.mutate({ action: 'hand_over', to: heir.who });
     else disable.mutate({ step: { change: 'disable' }, changed: { state: 'disabled' } });
   };
   const label = !isActive ? t('Hand over') : heir ? t('Disable and hand over') : t('Disable');
@@ -57,14 +55,6 @@ export function Leave({ account, onClose }: AccountDialogProps) {
           hasGroups={false}
         />
       )}
-      {heir && details.data?.links.some(({ has_ended }) => !has_ended) && (
-        <Tick
-          label={t('Keep their public links')}
-          note={t('The successor takes over those to what they may share, and the addresses go on working.')}
-          isTicked={keepsLinks}
-          onChange={setKeepsLinks}
-        />
-      )}
       <QueryResult query={details}>{(all) => <Estate {...all} hasHeir={heir !== undefined} />}</QueryResult>
     </ConfirmDialog>
   );
@@ -83,7 +73,9 @@ function Estate({ person, owned, links, hasHeir }: PersonDetails & { hasHeir: bo
         <NameList
           title={
             hasHeir
-              ? t('The successor gets these, with their trash and history. Members keep their access.')
+              ? t(
+                  'The successor becomes the owner of these, but not of all that is in the trash. Members keep their access.',
+                )
               : t('Without a successor, these stay with the disabled account. Members keep their access.')
           }
           names={[home, ...owned.map(({ name }) => name)]}

@@ -56,7 +56,7 @@ export function Records({ account, holds, onAsk }: Props) {
         <div className="account-buttons">
           <Button onClick={() => onAsk('rewind')}>{t('Rewind…')}</Button>
           <Button onClick={() => onAsk('export')}>{t('Export…')}</Button>
-          {!isOwn && (account.team?.state ?? 'deleted') === 'deleted' && (
+          {!isOwn && (
             <Button className="person-erase" onClick={() => onAsk('erase')}>
               {t('Erase…')}
             </Button>

@@ -12,8 +12,7 @@ use crate::failure::Halt;
 use crate::namespace::key::{file_of, inode_in, of_inode, table_range, versions};
 use crate::namespace::row::{VersionContent, VersionRow};
 use crate::namespace::table::Table;
-use crate::namespace::transit::row::{FormerRow, of_former};
-use crate::row::{decode, load, scan_page};
+use crate::row::{decode, scan_page};
 
 /// The first time that somebody stored some content in a new file, and the way up from each such file.
 type Stored = (Millis, Vec<Vec<InodeId>>);
@@ -37,12 +36,7 @@ impl LaterCopies {
                         Some((slot, ways)) if slot == file.slot() => ways,
                         _ => Ways::with_trash(rows, file.slot())?,
                     };
-                    let way = vec![ways.up(file, false)?];
-                    // A moved version keeps its author, but it is the mover who has deleted the original.
-                    if let Some(FormerRow { by, time, .. }) = load(rows, &of_former(file))? {
-                        found.add(content.root(), by, (time, way.clone()));
-                    }
-                    found.add(content.root(), author, (committed, way));
+                    found.add(content.root(), author, (committed, vec![ways.up(file, false)?]));
                     slot_ways = Some((file.slot(), ways));
                 }
                 Ok(())

@@ -18,10 +18,9 @@ use crate::namespace::people::{access, quota_lease};
 use crate::namespace::read::namespace_row;
 use crate::namespace::retention::{self, RetentionRow};
 use crate::namespace::row::{NamespaceRow, bad_key};
-use crate::namespace::sharing::heritage;
-use crate::namespace::sharing::key::{of_heritage, of_root, of_team};
-use crate::namespace::sharing::nesting::{enclosing, position};
-use crate::namespace::sharing::row::{HeritageRow, RootRow, TeamRow, WithdrawnRow};
+use crate::namespace::sharing::key::of_root;
+use crate::namespace::sharing::nesting::position;
+use crate::namespace::sharing::row::{RootRow, WithdrawnRow};
 use crate::namespace::table::Table;
 use crate::namespace::tree::Tree;
 use crate::row::{decode, load};
@@ -43,10 +42,8 @@ pub fn close(draft: &mut Draft<'_>, later: &dyn Read, key: &[u8], value: &[u8]) 
         return seal_off(draft, around, root);
     };
     shut(draft, inode)?;
-    let leavers = load::<HeritageRow>(later, &of_heritage(now.namespace))?.unwrap_or_default().leavers;
-    heritage::change(draft, id, |row| row.leavers.extend(leavers))?;
     load::<NamespaceRow>(later, &of_namespace(now.namespace))?
-        .map_or(Ok(()), |row| give(draft, id, &row.owner, true))
+        .map_or(Ok(()), |row| give(draft, id, row.owner))
 }
 
 /// Takes a namespace from all its members, where a part of it cannot be.
@@ -75,28 +72,15 @@ pub fn change(draft: &mut Draft<'_>, id: NamespaceId, op: Op) -> Result<Done, Fa
 
 pub fn owner(draft: &mut Draft<'_>, later: &Trees<'_>, key: &[u8], value: &[u8]) -> Result<(), Failure> {
     let (id, then) = (owner_of(key).ok_or_else(bad_key::<NamespaceRow>)?, decode::<NamespaceRow>(value)?);
-    let leavers = later.load::<HeritageRow>(&of_heritage(id))?.unwrap_or_default().leavers;
-    heritage::change(draft, id, |row| row.leavers.extend(leavers))?;
-    if let Some(team) = load::<TeamRow>(draft, &of_team(id))? {
-        // Editors' links that had stopped later stay stopped.
-        let since = later.load::<TeamRow>(&of_team(id))?.and_then(|now| now.editor_links);
-        let editor_links = team.editor_links.and(since);
-        put_if_changed(draft, &of_team(id), &team, TeamRow { editor_links, ..team.clone() });
-    }
-    let Some(now) = later.namespace(id)?.filter(|now| now.owner != then.owner) else { return Ok(()) };
-    // It keeps its place in a folder that has gone to the same owner.
-    let outer = match enclosing(draft, then.root)?.first() {
-        Some((outer, _)) => later.namespace(*outer)?.or(load(draft, &of_namespace(*outer))?),
-        None => None,
-    };
-    give(draft, id, &now.owner, outer.is_none_or(|outer| outer.owner != now.owner))
+    later
+        .namespace(id)?
+        .filter(|now| now.owner != then.owner)
+        .map_or(Ok(()), |now| give(draft, id, now.owner))
 }
 
 /// Giving a namespace away revokes its former owner's access, so no quota may prevent it.
-fn give(draft: &mut Draft<'_>, id: NamespaceId, owner: &str, leaves_place: bool) -> Result<(), Failure> {
-    quota_lease::without_limit(draft, id.slot(), owner, |draft| {
-        catalog::transfer(draft, id, owner.to_owned(), leaves_place)
-    })
+fn give(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Result<(), Failure> {
+    quota_lease::without_limit(draft, id.slot(), &owner, |draft| catalog::set_owner(draft, id, owner.clone()))
 }
 
 /// Lifts an owner's own hold, if they did later.

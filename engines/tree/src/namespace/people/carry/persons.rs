@@ -10,15 +10,12 @@ use types::{DeviceId, Principal};
 use super::trees::{Trees, login_in, member_of, put_if_changed};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
-use crate::namespace::gifts;
 use crate::namespace::key::owner_of;
 use crate::namespace::people::row::{
     AccessRow, AccountRow, CredentialRow, DeviceRow, GroupRow, MemberRow, SharedLinkRow, StandingRow,
 };
 use crate::namespace::people::{self, LinkRow, access, directory, key, origins, shared_link};
 use crate::namespace::row::bad_key;
-use crate::namespace::sharing::key::of_heritage;
-use crate::namespace::sharing::row::HeritageRow;
 use crate::row::{decode, load};
 
 /// The address counts as a credential, since it can reset the password.
@@ -26,15 +23,10 @@ pub fn account(draft: &mut Draft<'_>, later: &Trees<'_>, key: &[u8], value: &[u8
     let Some(AccountRow { password, is_temporary, codes, state, email, home, .. }) = later.load(key)? else {
         return Ok(());
     };
-    let (mut row, login) = (decode::<AccountRow>(value)?, login_in(key).ok_or_else(bad_key::<AccountRow>)?);
+    let (row, login) = (decode::<AccountRow>(value)?, login_in(key).ok_or_else(bad_key::<AccountRow>)?);
+    // Another history has given the login to somebody else.
     if home != row.home {
-        let later: Option<HeritageRow> = later.load(&of_heritage(home))?;
-        // Unless their home was handed over, another history has given the login to somebody else.
-        if later.is_none_or(|later| !later.earlier_homes.contains(&row.home)) {
-            return Ok(());
-        }
-        gifts::rehome(draft, &login, home)?;
-        row.home = home;
+        return Ok(());
     }
     let state = if state == AccountState::Active { row.state } else { state };
     let (new, at) =
